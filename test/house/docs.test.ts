@@ -83,6 +83,14 @@ test('links between the documents have a target', () => {
   expect(broken).toEqual([])
 })
 
+test('no page has a section twice', () => {
+  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+  const sections = pages.flatMap((page) =>
+    [...readFileSync(join(root, 'docs', page), 'utf8').matchAll(/^## .*/gm)].map(([heading]) => `${page}: ${heading}`),
+  )
+  expect(sections.filter((section, index) => sections.indexOf(section) !== index)).toEqual([])
+})
+
 test('the log lines that the manual explains exist in the source', () => {
   const source = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts'))
