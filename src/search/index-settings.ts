@@ -1,4 +1,5 @@
 /** The settings of an index as a flat table of strings, whatever form the request had. */
+import { byName } from './names.ts'
 
 export type FlatSettings = Record<string, string | string[] | null>
 
@@ -20,7 +21,7 @@ export function flatSettings(body: unknown): FlatSettings {
 }
 
 export function nestedSettings(flat: Readonly<FlatSettings>): Record<string, unknown> {
-  const nested: Record<string, unknown> = {}
+  const nested = byName()
   for (const key of Object.keys(flat).sort()) {
     if (flat[key] === null) continue
     const path = key.split('.')
@@ -34,7 +35,7 @@ export function nestedSettings(flat: Readonly<FlatSettings>): Record<string, unk
           at[path.slice(index).join('.')] = flat[key]
           break
         }
-        at = (at[part] ??= {}) as Record<string, unknown>
+        at = (at[part] ??= byName()) as Record<string, unknown>
       }
     }
   }

@@ -18,3 +18,6 @@ export function listOf(value: unknown): string[] {
     .split(',')
     .filter((item) => item !== '')
 }
+
+/** An empty object for names that users choose. In `{}`, `constructor` exists already, and `__proto__` leads to what all objects share. */
+export const byName = <T = unknown>(): Record<string, T> => Object.create(null) as Record<string, T>

@@ -11,6 +11,7 @@ import type { Json } from './query/context.ts'
 import { shardOf } from './shard-number.ts'
 import type { Index } from './searchable-index.ts'
 import { indexDocument, type WriteOptions } from './writes.ts'
+import { byName } from './names.ts'
 
 interface Updated {
   readonly written: Omit<Written, 'result'> & { result: Written['result'] | 'noop' }
@@ -76,16 +77,16 @@ const unchanged = ({ id, version, seqNo, primaryTerm }: StoredDocument): Updated
 
 /** Merges objects and replaces all other values. */
 function mergeInto(old: Json, changes: Json): { value: Json; isChanged: boolean } {
-  const value = { ...old }
+  const value = Object.assign(byName(), old)
   let isChanged = false
   for (const [key, change] of Object.entries(changes)) {
-    const before = old[key]
+    const before = value[key]
     if (isObject(before) && isObject(change)) {
       const inner = mergeInto(before, change)
       value[key] = inner.value
       isChanged ||= inner.isChanged
     } else {
-      isChanged ||= !(key in old) || jsonText(before) !== jsonText(change)
+      isChanged ||= !(key in value) || jsonText(before) !== jsonText(change)
       value[key] = change
     }
   }

@@ -192,3 +192,35 @@ test('when the log has lost a document, a search returns the others whole', asyn
   const { hits } = (await server.call('POST', '/logs/_search', { sort: [{ n: 'asc' }] })).body
   expect(hits.hits.map(({ _source }: { _source: unknown }) => _source)).toEqual([{ n: 0, text: 'line 0' }, {}, { n: 2, text: 'line 2' }])
 })
+
+test.each([
+  ['a type that its value does not have', { properties: { late: { type: 'long' } } }],
+  ['an object in place of its value', { properties: { late: { properties: { inner: { type: 'long' } } } } }],
+  ['a second type for a field', { properties: { n: { type: 'long', fields: { address: { type: 'ip' } } } } }],
+  ['a ban on unknown fields', { dynamic: 'strict' }],
+  ['more fields than the index may have', { dynamic: true }],
+])('a document outlasts a restart and a merge after the mapping got %s', async (_, change) => {
+  const mappings = { dynamic: false, properties: { n: { type: 'long' } } }
+  await server.call('PUT', '/logs', { mappings, settings: { 'mapping.total_fields.limit': 3 } })
+  const document = { late: 'soon', other: 'text', n: 1 }
+  await server.call('PUT', '/logs/_doc/old?refresh=true', document)
+  expect((await server.call('PUT', '/logs/_mapping', change)).status).toBe(200)
+  await restart()
+  expect(await total({ term: { n: 1 } })).toBe(1)
+  for (let count = 0; count < 10; count++) expect((await server.call('POST', '/logs/_doc?refresh=true', {})).status).toBe(201)
+  expect([await total(), await total({ term: { n: 1 } })]).toEqual([11, 1])
+  expect((await server.call('GET', '/logs/_doc/old')).body._source).toEqual(document)
+})
+
+test.each(['__proto__', 'constructor', 'toString'])('%s is a name like any other', async (name) => {
+  const document = { [name]: { [name]: 'tea' }, inner: { [name]: 7 } }
+  await server.call('PUT', '/logs', { settings: { analysis: { analyzer: { [name]: { type: 'simple' } } } } })
+  await server.call('PUT', '/logs/_doc/1', { n: 1 })
+  expect((await server.call('POST', '/logs/_update/1', { doc: document })).body.result).toBe('updated')
+  expect(Object.keys(Object.prototype)).toEqual([])
+  await restart()
+  expect(await total({ match: { [`${name}.${name}`]: 'tea' } })).toBe(1)
+  expect(await total({ term: { [`inner.${name}`]: 7 } })).toBe(1)
+  const { body } = await server.call('GET', '/logs/_doc/1?_source_includes=*&_source_excludes=n&filter_path=_source.*')
+  expect(JSON.stringify(body._source)).toBe(JSON.stringify(document))
+})

@@ -1,6 +1,6 @@
 /** `?filter_path=`: keeps only the members of a response that match a pattern, or drops those that match a pattern after `-`. */
 import { JsonText } from './json-text.ts'
-import { wildcard } from '../names.ts'
+import { byName, wildcard } from '../names.ts'
 
 /** The rest of a filter below a member of the response. */
 class Patterns {
@@ -61,7 +61,7 @@ function include(value: unknown, patterns: Patterns): unknown {
     return kept.length > 0 ? kept : undefined
   }
   if (from === null || typeof from !== 'object' || !isTree(from)) return undefined
-  const kept: Record<string, unknown> = {}
+  const kept = byName()
   let count = 0
   for (const key in from) {
     const member = (from as Record<string, unknown>)[key]
@@ -79,7 +79,7 @@ function exclude(value: unknown, patterns: Patterns): unknown {
   const from = plain(value)
   if (Array.isArray(from)) return from.map((item) => exclude(item, patterns))
   if (from === null || typeof from !== 'object' || !isTree(from)) return value
-  const kept: Record<string, unknown> = {}
+  const kept = byName()
   for (const [key, member] of Object.entries(from)) {
     const below = patterns.below(key)
     if (below.isWhole) continue

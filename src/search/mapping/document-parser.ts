@@ -11,6 +11,7 @@ import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { javaText, type Mapping } from './mapping.ts'
 import { newDocument, type ParsedDocument } from './parsed-document.ts'
 import { fieldValue } from './values.ts'
+import { byName } from '../names.ts'
 
 type Json = Record<string, unknown>
 
@@ -53,6 +54,7 @@ export class DocumentParser implements ValueParser {
   readonly #formats: DateFormats
   #id = ''
   #isExact = false
+  #isStored = false
   #depth = 0
   #nestedCount = 0
   /** New fields for the mapping. */
@@ -87,12 +89,23 @@ export class DocumentParser implements ValueParser {
     }
     return this.#additions === undefined && this.#mapping.generation === generation ? document : undefined
   }
-  /** Parses a stored document. */
+  /**
+   * Parses a stored document. The mapping may have changed since its write. A value that no longer fits is left out: it stays in the
+   * source, and searches do not find it, as before the change.
+   */
   parseBytes(id: string, source: SourceBytes): ParsedDocument {
     const scanned = this.scan(source)
     if (scanned) return scanned
     const text = textOfBytes(source)
-    return this.parse(id, text, JSON.parse(text))
+    this.#isStored = true
+    try {
+      return this.parse(id, text, JSON.parse(text))
+    } finally {
+      this.#isStored = false
+    }
+  }
+  #refuseUnlessStored(error: unknown): void {
+    if (!this.#isStored || error instanceof InexactNumber) throw error
   }
   #begin(): void {
     this.#additions = undefined
@@ -133,7 +146,12 @@ export class DocumentParser implements ValueParser {
         this.#begin()
         this.#object(this.#mapping.root, detailed as Json, newDocument(), 'true')
       }
-      this.#mapping.merge({ properties: this.#additions })
+      try {
+        this.#mapping.merge({ properties: this.#additions })
+      } catch (error) {
+        this.#refuseUnlessStored(error)
+        return document
+      }
     }
   }
 
@@ -147,9 +165,15 @@ export class DocumentParser implements ValueParser {
         {},
         illegalArgument(`objects are more than ${depthMax} deep`),
       )
-    this.#depth++
+    const depth = ++this.#depth
     const dynamic = mapper.dynamic ?? inherited
-    for (const key in json) this.#member(mapper, key, json[key], into, dynamic)
+    for (const key in json)
+      try {
+        this.#member(mapper, key, json[key], into, dynamic)
+      } catch (error) {
+        this.#refuseUnlessStored(error)
+        this.#depth = depth
+      }
     this.#depth--
   }
   member(object: ObjectField, name: string, value: unknown, into: ParsedDocument, dynamic: Dynamic, depth: number): void {
@@ -259,13 +283,13 @@ export class DocumentParser implements ValueParser {
     return undefined
   }
   #add(mapper: ObjectField, key: string, definition: Json): void {
-    let at = (this.#additions ??= {})
+    let at = (this.#additions ??= byName())
     let known: ObjectField | undefined = this.#mapping.root
     for (const part of mapper.path === '' ? [] : mapper.path.split('.')) {
       const next: Mapper | undefined = known?.properties.get(part)
       known = next?.kind === 'object' ? next : undefined
       const object = (at[part] ??= { type: known?.isNested ? 'nested' : 'object' }) as Json
-      at = (object.properties ??= {}) as Json
+      at = (object.properties ??= byName()) as Json
     }
     if (at[key] === undefined) at[key] = definition
   }
@@ -314,7 +338,7 @@ export class DocumentParser implements ValueParser {
         this.#ignore(field, into)
         return
       }
-      throw this.#refusal(field, value, error)
+      return this.#refuseUnlessStored(this.#refusal(field, value, error))
     }
     if (converted === undefined) {
       if (field.storage !== 'none') this.#ignore(field, into)

@@ -2,7 +2,7 @@
 import { illegalArgument } from '../api/errors.ts'
 import type { Token } from '../analysis/token.ts'
 import type { Field } from '../mapping/field.ts'
-import { isPattern, wildcard } from '../names.ts'
+import { byName, isPattern, wildcard } from '../names.ts'
 import type { Json, QueryContext } from '../query/context.ts'
 import type { Highlight, Query } from '../query/matches.ts'
 import { valuesAt } from '../query/term-queries.ts'
@@ -17,7 +17,7 @@ export function highlightsOf(options: Json, query: Query, context: QueryContext,
   const given = Array.isArray(options.fields)
     ? options.fields.flatMap((one) => Object.entries(one as Json))
     : Object.entries((options.fields ?? {}) as Json)
-  const found: Json = {}
+  const found = byName()
   for (const [pattern, own] of given) {
     const settings = { ...options, ...(own as Json) }
     const words = settings.highlight_query === undefined ? query.highlights : context.compile(settings.highlight_query).highlights

@@ -11,6 +11,7 @@ import { searchRequest, type SearchRequest } from './search-request.ts'
 import { sorterFor, type Sorter } from './sort.ts'
 import { filterSource, sourceFor } from './source-filter.ts'
 import { topOfSegment, type Hit } from './top-hits.ts'
+import { byName } from '../names.ts'
 
 /** One object of a nested field as a hit. */
 export function nestedHit(
@@ -47,7 +48,7 @@ export function nestedHit(
 export function innerHitsOf(hit: Hit, outer: SearchRequest): Json {
   const { context, view, document } = hit
   const { segment } = view
-  const result: Json = {}
+  const result = byName()
   for (const [name, { path, query, options }] of context.innerHits) {
     const found = context.found(query, view)
     const children = documentsOf(segment, path)

@@ -1,6 +1,6 @@
 /** `fields`, `docvalue_fields` and `stored_fields` of a hit. */
 import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
-import { isPattern, wildcard } from '../names.ts'
+import { byName, isPattern, wildcard } from '../names.ts'
 import type { Field } from '../mapping/field.ts'
 import { fieldValue } from '../mapping/values.ts'
 import { placeOf } from '../mapping/geo-point.ts'
@@ -37,7 +37,7 @@ function expanded(context: QueryContext, pattern: string): string[] {
 }
 
 export function columnFields(context: QueryContext, requests: readonly FieldRequest[], segment: Segment, document: number): Json {
-  const shown: Json = {}
+  const shown = byName()
   for (const { pattern, format } of requests)
     for (const path of expanded(context, pattern)) {
       const field = path === '_seq_no' ? seqNoField : isPattern(pattern) ? columnable(context, path) : columnField(context.index, path)
@@ -64,7 +64,7 @@ export function sourceFields(
   source: unknown,
   facts: { id: string; routing?: string },
 ): Json {
-  const shown: Json = {}
+  const shown = byName()
   for (const { pattern, format, includeUnmapped } of requests) {
     for (const path of expanded(context, pattern)) {
       if (path === '_id') shown._id = [facts.id]
@@ -129,7 +129,7 @@ function hasNull(source: unknown, path: string): boolean {
 function showNested(context: QueryContext, field: Field, format: string | undefined, source: unknown, shown: Json): void {
   const path = field.nestedPath!
   const objects = objectsAt(source, path)
-  const groups = (shown[path] ??= objects.map(() => ({}))) as Json[]
+  const groups = (shown[path] ??= objects.map(() => byName())) as Json[]
   for (const [index, object] of objects.entries()) {
     const inside = { ...context.index, mapping: context.index.mapping }
     void inside
@@ -158,7 +158,7 @@ function leavesOf(value: unknown, path: string): [string, unknown[]][] {
 }
 /** Only fields with `store: true` have them. */
 export function storedFields(context: QueryContext, names: readonly string[], source: unknown): Json {
-  const shown: Json = {}
+  const shown = byName()
   for (const name of names)
     for (const path of expanded(context, name)) {
       const field = context.field(path)

@@ -3,7 +3,7 @@ import { parsingError } from '../api/errors.ts'
 import { JsonText } from '../api/json-text.ts'
 import type { ApiRequest } from '../api/request.ts'
 import { parseKept } from '../mapping/exact-json.ts'
-import { listOf, wildcard } from '../names.ts'
+import { byName, listOf, wildcard } from '../names.ts'
 import type { Json } from '../query/context.ts'
 import type { Index } from '../searchable-index.ts'
 
@@ -79,7 +79,7 @@ function keep(value: unknown, path: string, matchers: readonly Matcher[]): unkno
     return kept.length > 0 ? kept : undefined
   }
   if (value === null || typeof value !== 'object' || value instanceof JsonText) return undefined
-  const kept: Json = {}
+  const kept = byName()
   for (const [key, member] of Object.entries(value)) {
     const at = path === '' ? key : `${path}.${key}`
     if (matchers.some((one) => one.covers(at))) kept[key] = member
@@ -93,7 +93,7 @@ function keep(value: unknown, path: string, matchers: readonly Matcher[]): unkno
 function drop(value: unknown, path: string, matchers: readonly Matcher[]): unknown {
   if (Array.isArray(value)) return value.map((item) => drop(item, path, matchers))
   if (value === null || typeof value !== 'object' || value instanceof JsonText) return value
-  const kept: Json = {}
+  const kept = byName()
   for (const [key, member] of Object.entries(value)) {
     const at = path === '' ? key : `${path}.${key}`
     if (!matchers.some((one) => one.covers(at))) kept[key] = drop(member, at, matchers)

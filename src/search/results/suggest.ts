@@ -4,6 +4,7 @@ import { Double, double } from '../api/json-text.ts'
 import { prefixRange } from '../engine/terms.ts'
 import type { Json, QueryContext } from '../query/context.ts'
 import { editDistance } from '../query/lucene-regexp.ts'
+import { byName } from '../names.ts'
 
 interface Option {
   text: string
@@ -21,7 +22,7 @@ interface WordSuggestion {
 /** `typedKeys`: writes the type of each suggestion before its name. */
 export function suggestions(body: Json, contexts: readonly QueryContext[], typedKeys: boolean): Json {
   const shared = body.text
-  const result: Json = {}
+  const result = byName()
   for (const [name, given] of Object.entries(body)) {
     if (name === 'text') continue
     const options = given as Json

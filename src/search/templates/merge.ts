@@ -1,4 +1,5 @@
 /** Merges the definitions of several templates and of the request that creates an index. Later ones override earlier ones. */
+import { byName } from '../names.ts'
 
 type Json = Record<string, unknown>
 
@@ -12,7 +13,7 @@ export function mergeMappings(...all: readonly (Json | undefined)[]): Json {
 function mergeObject(into: Json, from: Json): void {
   for (const [key, value] of Object.entries(from)) {
     if (key === 'properties') {
-      const fields = (into['properties'] ??= {}) as Json
+      const fields = (into['properties'] ??= byName()) as Json
       for (const [name, field] of Object.entries((value ?? {}) as Json)) mergeField(fields, name.split('.'), field as Json)
     } else if (key === 'dynamic_templates') into[key] = mergeNamed((into[key] ?? []) as Json[], value as Json[])
     else into[key] = value
@@ -23,7 +24,7 @@ function mergeField(fields: Json, [name, ...rest]: string[], field: Json): void 
   const known = Object.hasOwn(fields, name!) ? (fields[name!] as Json) : undefined
   if (rest.length > 0) {
     const parent = isObject(known) ? known! : (fields[name!] = {} as Json)
-    mergeField((parent['properties'] ??= {}) as Json, rest, field)
+    mergeField((parent['properties'] ??= byName()) as Json, rest, field)
   } else if (isObject(known) && isObject(field)) mergeObject(known!, field)
   else if (isObject(field)) mergeObject((fields[name!] = {} as Json), field)
   else fields[name!] = field

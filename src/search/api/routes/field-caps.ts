@@ -1,7 +1,7 @@
 /** `_field_caps`: the fields of several indices with their capabilities. Kibana builds its field lists from it. */
 import { expansionOf } from '../../indices.ts'
 import type { Index } from '../../searchable-index.ts'
-import { listOf, matches } from '../../names.ts'
+import { byName, listOf, matches } from '../../names.ts'
 import type { SearchNode } from '../../node.ts'
 import { searchRequest } from '../../results/search-request.ts'
 import { runSearch } from '../../results/search.ts'
@@ -135,7 +135,7 @@ function shownType(type: string, users: readonly { index: string; capability: Ca
 }
 
 function mergedMeta(all: readonly Readonly<Record<string, string>>[]): { meta?: Record<string, string[]> } {
-  const meta: Record<string, string[]> = {}
+  const meta = byName<string[]>()
   for (const one of all) for (const [key, value] of Object.entries(one)) meta[key] = [...new Set([...(meta[key] ?? []), value])].sort()
   return Object.keys(meta).length > 0 ? { meta } : {}
 }
