@@ -140,7 +140,7 @@ export class IndexFiles {
         if (stored.version !== formatVersion) throw new Error(`${path} has format ${stored.version}, this release reads ${formatVersion}`)
         const { name, createdMs, settings } = stored
         const index = new Index({ name, uuid, createdMs, settings, tools, storage: this.storage(uuid) })
-        index.mapping.merge(stored.mapping, true)
+        index.restoreMapping(stored.mapping)
         for (const [alias, options] of stored.aliases) index.aliases.set(alias, options)
         index.isClosed = stored.isClosed
         index.dataStream = stored.dataStream

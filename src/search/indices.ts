@@ -53,7 +53,7 @@ export function expansionOf(request: ApiRequest, defaults: Partial<Expansion> = 
 interface Server {
   readonly clock: Clock
   /** Without a disk and a folder, everything stays in memory. */
-  readonly parts: Partial<IndexFilesParts> & Pick<IndexFilesParts, 'logger'>
+  readonly parts: Partial<IndexFilesParts> & Pick<IndexFilesParts, 'logger'> & Pick<IndexTools, 'watchdog'>
   newUuid(): string
   readonly dataStreams: {
     /** The template that defines a data stream of this name, if there is one. */
@@ -81,10 +81,11 @@ export class Indices {
       formats: new DateFormats(new TimeZones()),
       now: () => server.clock.now(),
       termNumbers: new TermNumbers(),
+      watchdog: server.parts.watchdog,
     }
     const { disk, folder, logger } = server.parts
     if (disk && folder !== undefined) this.#files = new IndexFiles({ disk, folder, logger })
-    this.analyzers = new Analyzers({}, this.tools.tokenizer)
+    this.analyzers = new Analyzers({}, this.tools.tokenizer, this.tools.watchdog)
   }
 
   /** Throws if the name is invalid or already in use. */

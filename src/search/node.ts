@@ -1,5 +1,6 @@
 /** The state of one server, which all routes use. */
 import type { Clock, Disk, Logger, Random, Timers } from '../host/host.ts'
+import type { Watchdog } from './analysis/user-pattern.ts'
 import type { FlatSettings } from './index-settings.ts'
 import { Indices } from './indices.ts'
 import type { Index } from './searchable-index.ts'
@@ -18,6 +19,7 @@ export interface NodeParts {
   readonly random: Random
   readonly logger: Logger
   readonly timers: Pick<Timers, 'endOfTurn'>
+  readonly watchdog: Watchdog
   /** Without a disk and a folder, everything stays in memory. */
   readonly disk?: Disk
   readonly folder?: string

@@ -1,6 +1,7 @@
 /** An index: its settings, mapping, aliases and documents. */
 import { Analyzers, type AnalysisSettings } from './analysis/analyzers.ts'
 import type { StandardTokenizer } from './analysis/standard-tokenizer.ts'
+import type { Watchdog } from './analysis/user-pattern.ts'
 import type { DateFormats } from './dates/date-format.ts'
 import { Documents } from './engine/documents.ts'
 import type { IndexStorage } from './engine/storage.ts'
@@ -23,9 +24,13 @@ export interface IndexTools {
   readonly formats: DateFormats
   readonly now: () => number
   readonly termNumbers: TermNumbers
+  readonly watchdog: Watchdog
 }
 
 const refreshMsDefault = 1000
+
+const analysisOf = (settings: FlatSettings): AnalysisSettings =>
+  (nestedSettings(settings).index as { analysis?: AnalysisSettings } | undefined)?.analysis ?? {}
 
 export class Index {
   readonly name: string
@@ -45,6 +50,7 @@ export class Index {
   savedGeneration = -1
   /** The name of the data stream that this index belongs to. */
   dataStream: string | undefined
+  #isRestoring = false
 
   constructor(parts: {
     name: string
@@ -59,15 +65,16 @@ export class Index {
     this.createdMs = parts.createdMs
     this.settings = parts.settings
     this.tools = parts.tools
-    const { tokenizer, formats, now } = parts.tools
-    const analysis = (nestedSettings(parts.settings).index as { analysis?: AnalysisSettings } | undefined)?.analysis ?? {}
-    this.analyzers = new Analyzers(analysis, tokenizer)
+    const { tokenizer, formats, now, watchdog } = parts.tools
+    this.analyzers = new Analyzers(analysisOf(parts.settings), tokenizer, watchdog)
+    const limit = (name: string, otherwise: number): number =>
+      this.#isRestoring ? Infinity : this.number(`mapping.${name}.limit`, otherwise)
     this.mapping = new Mapping(this.analyzers, formats, () => ({
-      totalFields: this.number('mapping.total_fields.limit', 1000),
-      depth: this.number('mapping.depth.limit', 20),
-      nestedFields: this.number('mapping.nested_fields.limit', 50),
-      fieldNameLength: this.number('mapping.field_name_length.limit', Infinity),
-      nestedObjects: this.number('mapping.nested_objects.limit', 10_000),
+      totalFields: limit('total_fields', 1000),
+      depth: limit('depth', 20),
+      nestedFields: limit('nested_fields', 50),
+      fieldNameLength: limit('field_name_length', Infinity),
+      nestedObjects: limit('nested_objects', 10_000),
     }))
     this.documents = new Documents({
       name: this.name,
@@ -77,6 +84,26 @@ export class Index {
       now,
       storage: parts.storage,
     })
+  }
+
+  /** Takes a mapping that was accepted before. The limits may have been lowered since. */
+  restoreMapping(json: unknown): void {
+    this.#isRestoring = true
+    try {
+      this.mapping.merge(json, true)
+    } finally {
+      this.#isRestoring = false
+    }
+  }
+  /** Gives the fields the analyzers of these settings. Throws, and changes nothing, if a field would lose its analyzer. */
+  useAnalysis(settings: FlatSettings): void {
+    this.analyzers.define(analysisOf(settings))
+    try {
+      this.restoreMapping(this.mapping.toJson())
+    } catch (error) {
+      this.analyzers.define(analysisOf(this.settings))
+      throw error
+    }
   }
 
   get isDurable(): boolean {

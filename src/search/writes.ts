@@ -7,6 +7,7 @@ import type { ParsedDocument } from './mapping/parsed-document.ts'
 import type { SearchNode } from './node.ts'
 import { shardOf } from './shard-number.ts'
 import type { Index } from './searchable-index.ts'
+import { checkJsonSize } from './api/limits.ts'
 
 export interface WriteOptions extends WriteConditions {
   readonly pipeline?: string
@@ -77,6 +78,7 @@ export function indexDocument(
     return index.documents.index(own, source, () => scanned, isCreate, options)
   }
   const text = textOfBytes(source)
+  checkJsonSize(text)
   let json: unknown
   try {
     json = JSON.parse(text)

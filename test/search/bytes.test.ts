@@ -12,6 +12,7 @@ import { DocumentParser } from '../../src/search/mapping/document-parser.ts'
 import { Mapping } from '../../src/search/mapping/mapping.ts'
 import type { ParsedDocument } from '../../src/search/mapping/parsed-document.ts'
 import { TimeZones } from '../../src/wire/time-zones.ts'
+import { nodeWatchdog } from '../../src/host/node-watchdog.ts'
 
 const limits = () => ({ totalFields: 1000, depth: 20, nestedFields: 50, fieldNameLength: Infinity, nestedObjects: 100 })
 const tokenizer = new StandardTokenizer()
@@ -39,7 +40,7 @@ const properties = {
   closed: { dynamic: false, properties: { name: keyword } },
 }
 function parser(): DocumentParser {
-  const mapping = new Mapping(new Analyzers({}, tokenizer), formats, limits)
+  const mapping = new Mapping(new Analyzers({}, tokenizer, nodeWatchdog()), formats, limits)
   mapping.merge({ properties }, true)
   return new DocumentParser(mapping, formats)
 }

@@ -66,12 +66,12 @@ test('YAML is accepted and returned', async () => {
 
 test('Smile and CBOR are accepted', () => {
   // In the form that Jackson writes. The second name refers to an earlier one.
-  expect(readSmile(Buffer.from('3a290a05fa8970726f636573736f7273f8f9fb', 'hex'))).toEqual([{ processors: [] }])
+  expect([...readSmile(Buffer.from('3a290a05fa8970726f636573736f7273f8f9fb', 'hex'))]).toEqual([{ processors: [] }])
   const aliases =
     '3a290a05fa86616374696f6e73f8fa82616464fa86616c6961736573f8437465737449746573745f7772697465f984696e64657845746573745f32fbfbfa' +
     '8b72656d6f76655f696e646578fa434374657374fbfbf9fb'
   const actions = [{ add: { aliases: ['test', 'test_write'], index: 'test_2' } }, { remove_index: { index: 'test' } }]
-  expect(readSmile(Buffer.from(aliases, 'hex'))).toEqual([{ actions }])
+  expect([...readSmile(Buffer.from(aliases, 'hex'))]).toEqual([{ actions }])
   expect(jsonText(readCbor(Buffer.from('a2616185013362c3a9f5f66162a16161f93800', 'hex')))).toBe('{"a":[1,-20,"é",true,null],"b":{"a":0.5}}')
   expect(jsonText(readCbor(Buffer.from('821b7ffffffffffffffffbc000000000000000', 'hex')))).toBe('[9223372036854775807,-2.0]')
 })

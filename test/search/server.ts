@@ -3,6 +3,7 @@ import { nodeHost } from '../../src/host/node.ts'
 import { nodeHttpListener } from '../../src/host/node-http-server.ts'
 import { bodyBytesMax, SearchApi } from '../../src/search/api/server.ts'
 import { SearchNode, type NodeParts } from '../../src/search/node.ts'
+import { nodeWatchdog } from '../../src/host/node-watchdog.ts'
 
 export interface Answered {
   status: number
@@ -20,7 +21,14 @@ export interface Server {
 
 export async function startServer(parts: Partial<NodeParts> = {}): Promise<Server> {
   const host = nodeHost()
-  const node = new SearchNode({ clock: host.clock, random: host.random, timers: host.timers, logger: host.logger, ...parts })
+  const node = new SearchNode({
+    clock: host.clock,
+    random: host.random,
+    timers: host.timers,
+    logger: host.logger,
+    watchdog: nodeWatchdog(),
+    ...parts,
+  })
   const api = new SearchApi(node)
   const http = await nodeHttpListener().listen({ host: '127.0.0.1', port: 0, bodyBytesMax }, (call) => api.answer(call))
   const url = `http://127.0.0.1:${http.port}`

@@ -224,3 +224,24 @@ test.each(['__proto__', 'constructor', 'toString'])('%s is a name like any other
   const { body } = await server.call('GET', '/logs/_doc/1?_source_includes=*&_source_excludes=n&filter_path=_source.*')
   expect(JSON.stringify(body._source)).toBe(JSON.stringify(document))
 })
+
+test('an index opens after its limit of fields was lowered, and takes no further field', async () => {
+  await server.call('POST', '/logs/_bulk', lines(0, 5))
+  await server.call('PUT', '/logs/_settings', { 'mapping.total_fields.limit': 1 })
+  await restart()
+  expect(await total()).toBe(5)
+  expect((await server.call('POST', '/logs/_doc', { more: 1 })).body.error.reason).toBe('Limit of total fields [1] has been exceeded')
+})
+
+test('a closed index takes other analyzers, and keeps those that its fields need', async () => {
+  const mappings = { properties: { text: { type: 'text', analyzer: 'own' } } }
+  await server.call('PUT', '/logs', { mappings, settings: { 'analysis.analyzer.own.type': 'keyword' } })
+  await server.call('POST', '/logs/_close')
+  expect((await server.call('PUT', '/logs/_settings', { 'analysis.analyzer.own.type': 'english' })).status).toBe(200)
+  expect((await server.call('PUT', '/logs/_settings', { 'analysis.analyzer.own.type': null })).status).toBe(400)
+  await server.call('POST', '/logs/_open')
+  await server.call('POST', '/logs/_bulk?refresh=true', lines(0, 5))
+  expect(await total({ match: { text: 'lines' } })).toBe(5)
+  await restart()
+  expect(await total({ match: { text: 'lines' } })).toBe(5)
+})

@@ -6,6 +6,7 @@ import { nodeHost } from '../../host/node.ts'
 import { bodyBytesMax, SearchApi } from '../../search/api/server.ts'
 import { applyPolicies } from '../../search/lifecycle.ts'
 import { SearchNode } from '../../search/node.ts'
+import { nodeWatchdog } from '../../host/node-watchdog.ts'
 
 /** The interval of checks for old indices, as in Elasticsearch. */
 const policiesMs = 600_000
@@ -31,7 +32,7 @@ async function main(): Promise<void> {
   const host = nodeHost({ logger })
   await host.disk.makeDirectory(settings.folder)
   const lock = await host.disk.lock(`${settings.folder}/.lock`)
-  const node = new SearchNode({ ...host, logger, folder: settings.folder })
+  const node = new SearchNode({ ...host, logger, watchdog: nodeWatchdog(), folder: settings.folder })
   await node.load()
   const api = new SearchApi(node)
   const at = { host: settings.host, port: settings.port, bodyBytesMax, largeBodiesBytesMax: bodyBytesMax }

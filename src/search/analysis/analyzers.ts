@@ -4,6 +4,7 @@ import { StandardTokenizer } from './standard-tokenizer.ts'
 import type { Token } from './token.ts'
 import { tokenFilter, type TokenFilter } from './token-filters.ts'
 import { tokenizer, type Settings, type Tokenizer } from './tokenizers.ts'
+import { userPattern, watched, type Watchdog } from './user-pattern.ts'
 
 export interface Analyzer {
   readonly name: string
@@ -28,14 +29,14 @@ function charFilter(type: string, settings: Settings): CharFilter {
     case 'html_strip':
       return (text) =>
         text
-          .replace(/<[^>]*>/g, '\n')
+          .replace(/<[^<>]*>/g, '\n')
           .replace(/&(amp|lt|gt|quot|apos);/g, (_, name: string) => ({ amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" })[name]!)
     case 'mapping': {
       const pairs = ([settings.mappings ?? []].flat() as string[]).map((rule) => rule.split('=>').map((side) => side.trim()))
       return (text) => pairs.reduce((changed, [from, to]) => changed.replaceAll(from, to), text)
     }
     case 'pattern_replace': {
-      const pattern = new RegExp(String(settings.pattern ?? ''), 'gu')
+      const pattern = userPattern(settings.pattern ?? '', 'gu')
       return (text) => text.replace(pattern, String(settings.replacement ?? ''))
     }
     default:
@@ -47,16 +48,23 @@ const listOf = (value: unknown): string[] =>
   value === undefined ? [] : ([value].flat() as string[]).flatMap((item) => String(item).split(','))
 
 export class Analyzers {
-  readonly #settings: AnalysisSettings
+  readonly watchdog: Watchdog
+  #settings: AnalysisSettings
   readonly #standard: StandardTokenizer
   readonly #known = new Map<string, Analyzer>()
   readonly #normalizers = new Map<string, (text: string) => string>()
 
-  constructor(settings: AnalysisSettings, standard: StandardTokenizer) {
+  constructor(settings: AnalysisSettings, standard: StandardTokenizer, watchdog: Watchdog) {
+    this.watchdog = watchdog
     this.#settings = settings
     this.#standard = standard
   }
 
+  define(settings: AnalysisSettings): void {
+    this.#settings = settings
+    this.#known.clear()
+    this.#normalizers.clear()
+  }
   has(name: string): boolean {
     try {
       this.get(name)
@@ -137,7 +145,7 @@ export class Analyzers {
       case 'stop':
         return of('lowercase', stop('_english_'))
       case 'pattern':
-        return chain(name, [], tokenizer('pattern', settings, this.#standard), String(settings.lowercase) === 'false' ? [] : [lowercase])
+        return chain(name, [], this.#tokenizer({ ...settings, type }), String(settings.lowercase) === 'false' ? [] : [lowercase])
       case 'english':
         return of('standard', tokenFilter('english_possessive', {}), lowercase, stop('_english_'), tokenFilter('porter_stem', {}))
       case 'fingerprint':
@@ -148,15 +156,15 @@ export class Analyzers {
   }
   #tokenizer(name: string | Settings): Tokenizer {
     const own = typeof name === 'string' ? this.#settings.tokenizer?.[name] : name
-    return tokenizer(own ? String(own.type) : (name as string), own ?? {}, this.#standard)
+    return watched(this.watchdog, own?.pattern, tokenizer(own ? String(own.type) : (name as string), own ?? {}, this.#standard))
   }
   #filter(name: string | Settings): TokenFilter {
     const own = typeof name === 'string' ? this.#settings.filter?.[name] : name
-    return tokenFilter(own ? String(own.type) : (name as string), own ?? {})
+    return watched(this.watchdog, own?.pattern, tokenFilter(own ? String(own.type) : (name as string), own ?? {}))
   }
   #charFilter(name: string | Settings): CharFilter {
     const own = typeof name === 'string' ? this.#settings.char_filter?.[name] : name
-    return charFilter(own ? String(own.type) : (name as string), own ?? {})
+    return watched(this.watchdog, own?.pattern, charFilter(own ? String(own.type) : (name as string), own ?? {}))
   }
 }
 

@@ -1,5 +1,5 @@
 /** Splits text into words by Unicode Annex 29, like Lucene's StandardTokenizer. */
-import type { Token } from './token.ts'
+import { TokenCount, type Token } from './token.ts'
 
 const other = 0
 const letter = 1
@@ -138,8 +138,9 @@ export class StandardTokenizer {
 
   tokens(text: string): Token[] {
     const tokens: Token[] = []
+    const count = new TokenCount()
     this.each(text, (start, end, kind) =>
-      tokens.push({ term: text.slice(start, end), start, end, position: tokens.length, type: typeOf(kind) }),
+      tokens.push(count.add({ term: text.slice(start, end), start, end, position: tokens.length, type: typeOf(kind) })),
     )
     return tokens
   }

@@ -1,8 +1,9 @@
 /** Token filters by the names that index settings use. */
 import { illegalArgument } from '../api/errors.ts'
 import { porterStem } from './porter-stemmer.ts'
-import type { Token } from './token.ts'
+import { TokenCount, type Token } from './token.ts'
 import type { Settings } from './tokenizers.ts'
+import { userPattern } from './user-pattern.ts'
 
 export type TokenFilter = (tokens: Token[]) => Token[]
 
@@ -19,6 +20,17 @@ const eachTerm =
   (change: (term: string) => string): TokenFilter =>
   (tokens) =>
     tokens.map((token) => (token.isKeyword ? token : { ...token, term: change(token.term) }))
+
+/** A filter that makes any number of tokens of each one. */
+function expanding(expand: (token: Token, add: (made: Token) => void, index: number, all: Token[]) => void): TokenFilter {
+  return (tokens) => {
+    const made: Token[] = []
+    const count = new TokenCount()
+    const add = (token: Token): void => void made.push(count.add(token))
+    tokens.forEach((token, index) => expand(token, add, index, tokens))
+    return made
+  }
+}
 
 /** Removes accents, and replaces ligatures and letters such as ß by ASCII. */
 function asciiFolded(term: string): string {
@@ -49,15 +61,12 @@ function ngrams(settings: Settings, edge: boolean): TokenFilter {
   const min = Number(settings.min_gram ?? 1)
   const max = Number(settings.max_gram ?? 2)
   const keepsOriginal = String(settings.preserve_original ?? false) === 'true'
-  return (tokens) =>
-    tokens.flatMap((token) => {
-      const pieces: Token[] = []
-      for (let start = 0; start < (edge ? 1 : token.term.length); start++)
-        for (let size = min; size <= max && start + size <= token.term.length; size++)
-          pieces.push({ ...token, term: token.term.slice(start, start + size) })
-      if (keepsOriginal && !pieces.some(({ term }) => term === token.term)) pieces.push(token)
-      return pieces
-    })
+  return expanding((token, add) => {
+    const { length } = token.term
+    for (let start = 0; start < (edge ? 1 : length); start++)
+      for (let size = min; size <= max && start + size <= length; size++) add({ ...token, term: token.term.slice(start, start + size) })
+    if (keepsOriginal && (length < min || length > max)) add(token)
+  })
 }
 function shingles(settings: Settings): TokenFilter {
   const min = Number(settings.min_shingle_size ?? 2)
@@ -65,25 +74,15 @@ function shingles(settings: Settings): TokenFilter {
   const unigrams = String(settings.output_unigrams ?? true) === 'true'
   const separator = String(settings.token_separator ?? ' ')
   const fills = settings.fill === true
-  return (tokens) =>
-    tokens.flatMap((token, index) => {
-      const made = unigrams ? [token] : []
-      if (fills && index + min > tokens.length) {
-        const words = tokens.slice(index)
-        return [{ ...token, term: words.map(({ term }) => term).join(separator) }]
-      }
-      for (let size = min; size <= max && index + size <= tokens.length; size++) {
-        const words = tokens.slice(index, index + size)
-        made.push({
-          ...token,
-          term: words.map(({ term }) => term).join(separator),
-          end: words.at(-1)!.end,
-          type: 'shingle',
-          positionLength: size,
-        })
-      }
-      return made
-    })
+  const joined = (words: Token[]): string => words.map(({ term }) => term).join(separator)
+  return expanding((token, add, index, tokens) => {
+    if (fills && index + min > tokens.length) return add({ ...token, term: joined(tokens.slice(index)) })
+    if (unigrams) add(token)
+    for (let size = min; size <= max && index + size <= tokens.length; size++) {
+      const words = tokens.slice(index, index + size)
+      add({ ...token, term: joined(words), end: words.at(-1)!.end, type: 'shingle', positionLength: size })
+    }
+  })
 }
 function synonyms(settings: Settings): TokenFilter {
   const table = new Map<string, string[]>()
@@ -91,11 +90,9 @@ function synonyms(settings: Settings): TokenFilter {
     const [left, right] = rule.split('=>').map((side) => side.split(',').map((word) => word.trim()))
     for (const word of left) table.set(word, [...(table.get(word) ?? []), ...(right ?? left)])
   }
-  return (tokens) =>
-    tokens.flatMap((token) => {
-      const words = table.get(token.term)
-      return words ? words.map((term) => ({ ...token, term, type: term === token.term ? token.type : 'SYNONYM' })) : [token]
-    })
+  return expanding((token, add) => {
+    for (const term of table.get(token.term) ?? [token.term]) add(term === token.term ? token : { ...token, term, type: 'SYNONYM' })
+  })
 }
 
 export function tokenFilter(type: string, settings: Settings): TokenFilter {
@@ -136,11 +133,14 @@ export function tokenFilter(type: string, settings: Settings): TokenFilter {
       return (tokens) =>
         tokens.filter(({ term }) => term.length >= Number(settings.min ?? 0) && term.length <= Number(settings.max ?? 2_147_483_647))
     case 'unique':
-      return (tokens) => tokens.filter(({ term }, index) => tokens.findIndex((other) => other.term === term) === index)
+      return (tokens) => {
+        const seen = new Set<string>()
+        return tokens.filter(({ term }) => !seen.has(term) && seen.add(term))
+      }
     case 'limit':
       return (tokens) => tokens.slice(0, Number(settings.max_token_count ?? 1))
     case 'pattern_replace': {
-      const pattern = new RegExp(String(settings.pattern ?? ''), 'gu')
+      const pattern = userPattern(settings.pattern ?? '', 'gu')
       return eachTerm((term) => term.replace(pattern, String(settings.replacement ?? '')))
     }
     case 'ngram':

@@ -1,21 +1,32 @@
 /** Tokenizers by the names that index settings use. */
 import { illegalArgument } from '../api/errors.ts'
 import { StandardTokenizer } from './standard-tokenizer.ts'
-import type { Token } from './token.ts'
+import { TokenCount, type Token } from './token.ts'
+import { userPattern } from './user-pattern.ts'
 
 export type Tokenizer = (text: string) => Token[]
 export type Settings = Readonly<Record<string, unknown>>
 
-const byPattern =
-  (pattern: RegExp): Tokenizer =>
-  (text) =>
-    [...text.matchAll(pattern)].map((match, position) => ({
-      term: match[0],
-      start: match.index,
-      end: match.index + match[0].length,
-      position,
-      type: 'word',
-    }))
+/** The tokens of one text, each at the next position. */
+class Words {
+  readonly tokens: Token[] = []
+  readonly #count = new TokenCount()
+
+  add(term: string, start: number, position = this.tokens.length): void {
+    this.tokens.push(this.#count.add({ term, start, end: start + term.length, position, type: 'word' }))
+  }
+}
+
+function byPattern(pattern: RegExp, group = 0): Tokenizer {
+  return (text) => {
+    const words = new Words()
+    for (const match of text.matchAll(pattern)) {
+      const term = match[group] ?? ''
+      words.add(term, match.index + match[0].indexOf(term))
+    }
+    return words.tokens
+  }
+}
 
 const whole: Tokenizer = (text) => (text === '' ? [] : [{ term: text, start: 0, end: text.length, position: 0, type: 'word' }])
 
@@ -33,56 +44,46 @@ function ngrams(settings: Settings, edge: boolean): Tokenizer {
   }
   const run = new RegExp(kept.length > 0 ? `[${kept.map((name) => classes[name] ?? '').join('')}]+` : '[\\s\\S]+', 'gu')
   return (text) => {
-    const tokens: Token[] = []
+    const words = new Words()
     for (const match of text.matchAll(run)) {
-      const from = match.index
       const last = edge ? 1 : match[0].length
       for (let start = 0; start < last; start++)
         for (let size = min; size <= max && start + size <= match[0].length; size++)
-          tokens.push({
-            term: match[0].slice(start, start + size),
-            start: from + start,
-            end: from + start + size,
-            position: tokens.length,
-            type: 'word',
-          })
+          words.add(match[0].slice(start, start + size), match.index + start)
     }
-    return tokens
+    return words.tokens
   }
 }
 
 function pathHierarchy(settings: Settings): Tokenizer {
   const delimiter = String(settings.delimiter ?? '/')
   const replacement = String(settings.replacement ?? delimiter)
+  if (delimiter.length !== 1) throw illegalArgument('delimiter must be a one char value')
+  if (replacement.length !== 1) throw illegalArgument('replacement must be a one char value')
   return (text) => {
-    const parts = text.split(delimiter)
-    return parts
-      .map((_, index) => parts.slice(0, index + 1))
-      .filter((path) => path.join('') !== '')
-      .map((path) => ({ term: path.join(replacement), start: 0, end: path.join(delimiter).length, position: 0, type: 'word' }))
+    const words = new Words()
+    let path = ''
+    while (path.length < text.length) {
+      const next = text.indexOf(delimiter, path.length + 1)
+      path += text.slice(path.length, next === -1 ? undefined : next).replace(delimiter, replacement)
+      words.add(path, 0, 0)
+    }
+    return words.tokens
   }
 }
 function split(settings: Settings): Tokenizer {
-  const pattern = new RegExp(String(settings.pattern ?? '\\W+'), `gu${/CASE_INSENSITIVE/.test(String(settings.flags)) ? 'i' : ''}`)
+  const pattern = userPattern(settings.pattern ?? '\\W+', /CASE_INSENSITIVE/.test(String(settings.flags)) ? 'gui' : 'gu')
   const group = Number(settings.group ?? -1)
+  if (group >= 0) return byPattern(pattern, group)
   return (text) => {
-    if (group >= 0)
-      return [...text.matchAll(pattern)].map((match, position) => {
-        const term = match[group] ?? ''
-        const start = match.index + match[0].indexOf(term)
-        return { term, start, end: start + term.length, position, type: 'word' }
-      })
-    const tokens: Token[] = []
+    const words = new Words()
     let start = 0
-    const push = (end: number): void => {
-      if (end > start) tokens.push({ term: text.slice(start, end), start, end, position: tokens.length, type: 'word' })
-    }
     for (const match of text.matchAll(pattern)) {
-      push(match.index)
+      if (match.index > start) words.add(text.slice(start, match.index), start)
       start = match.index + match[0].length
     }
-    push(text.length)
-    return tokens
+    if (text.length > start) words.add(text.slice(start), start)
+    return words.tokens
   }
 }
 

@@ -1,10 +1,12 @@
 /** Reads JSON bodies, with the errors of the parser that clients know. */
 import { parseJson } from '../mapping/exact-json.ts'
 import { SearchError } from './errors.ts'
+import { checkJsonSize } from './limits.ts'
 
-export function parseBody(text: string): unknown {
+export function parseBody(text: string, parse = parseJson): unknown {
+  checkJsonSize(text)
   try {
-    return parseJson(text)
+    return parse(text)
   } catch (cause) {
     throw jsonError(text, cause as Error)
   }
@@ -15,11 +17,12 @@ export function jsonError(text: string, cause: Error): SearchError {
   const at = /position (\d+)/.exec(cause.message)
   const position = at && !/end of JSON/i.test(cause.message) ? Number(at[1]) : text.length
   const before = text.slice(0, position)
-  const line = before.split('\n').length
+  let line = 1
+  for (let end = before.indexOf('\n'); end !== -1; end = before.indexOf('\n', end + 1)) line++
   const column = position - (before.lastIndexOf('\n') + 1) + 1
   const source = `\n at [Source: (org.elasticsearch.common.io.stream.ByteBufferStreamInput); line: ${line}, column: ${column}]`
   if (position >= text.trimEnd().length) {
-    const isObject = /[{,:]\s*("[^"]*"?\s*)?$/.test(text) || text.lastIndexOf('{') > text.lastIndexOf('[')
+    const isObject = /[{,:]\s*("[^"]*("\s*)?)?$/.test(text.slice(-1000)) || text.lastIndexOf('{') > text.lastIndexOf('[')
     return new SearchError(
       400,
       'json_e_o_f_exception',

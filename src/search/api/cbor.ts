@@ -1,5 +1,6 @@
 /** Decodes CBOR (RFC 8949), which Elasticsearch accepts besides JSON. */
 import { double } from './json-text.ts'
+import { valuesMax } from './limits.ts'
 
 class CborError extends Error {}
 
@@ -17,12 +18,14 @@ class Reader {
   readonly #bytes: Buffer
   at = 0
   #depth = 0
+  #count = 0
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes
   }
 
   value(): unknown {
+    if (++this.#count > valuesMax) throw new CborError(`it has more than ${valuesMax} values`)
     if (++this.#depth > 1000) throw new CborError('the body is nested more than 1000 deep')
     const value = this.#read(this.#take(1)[0])
     this.#depth--

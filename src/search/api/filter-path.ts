@@ -51,7 +51,8 @@ function remaining(patterns: readonly (readonly string[])[], key: string): strin
       if (rest.length === 0) found.push([])
     } else if (first !== undefined && wildcard(first).test(key)) found.push(rest)
   }
-  return found
+  // Several `**` reach the same rest in many ways.
+  return [...new Map(found.map((pattern) => [JSON.stringify(pattern), pattern])).values()]
 }
 
 function include(value: unknown, patterns: Patterns): unknown {

@@ -48,22 +48,44 @@ export function jsonText(value: unknown): string {
   return `{${text}}`
 }
 
+/** The position after the string that begins at `start`. A regular expression would run out of stack on a string of some megabytes. */
+export function stringEnd(text: string, start: number): number {
+  for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
+    let before = at - 1
+    while (text[before] === '\\') before--
+    if ((at - before) % 2 === 1) return at + 1
+  }
+  return text.length
+}
+/** Replaces what `pattern` matches between the strings of a JSON text. */
+export function replaceOutsideStrings(text: string, pattern: RegExp, replace: (match: string) => string): string {
+  const pieces: string[] = []
+  for (let at = 0; at < text.length;) {
+    const quote = text.indexOf('"', at)
+    const start = quote === -1 ? text.length : quote
+    const end = stringEnd(text, start)
+    pieces.push(text.slice(at, start).replace(pattern, replace), text.slice(start, end))
+    at = end
+  }
+  return pieces.join('')
+}
+
 /** The same text, indented for people as `?pretty` asks. Strings and numbers stay as they are. */
 export function prettyJson(text: string): string {
-  let out = ''
   let depth = 0
   const line = (): string => `\n${'  '.repeat(depth)}`
-  for (const [token] of text.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g)) {
+  const indented = replaceOutsideStrings(text, /\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
     if (token === '{' || token === '[') {
       depth++
-      out += token + line()
-    } else if (token === '}' || token === ']') {
+      return token + line()
+    }
+    if (token === '}' || token === ']') {
       depth--
-      const opened = token === '}' ? '{' : '['
-      const isEmpty = out.trimEnd().endsWith(opened)
-      out = isEmpty ? `${out.trimEnd()} ${token}` : out + line() + token
-    } else if (token === ',') out += `,${line()}`
-    else out += token === ':' ? ' : ' : token
-  }
-  return `${out}\n`
+      return line() + token
+    }
+    if (token === ',') return `,${line()}`
+    if (token === ':') return ' : '
+    return token[0] === '{' ? '{ }' : token[0] === '[' ? '[ ]' : ''
+  })
+  return `${indented}\n`
 }

@@ -4,6 +4,7 @@ import { readCbor } from './cbor.ts'
 import { SearchError } from './errors.ts'
 import { jsonText } from './json-text.ts'
 import { readSmile } from './smile.ts'
+import { yamlBytesMax } from './limits.ts'
 
 type Format = 'json' | 'yaml' | 'cbor' | 'smile'
 
@@ -18,10 +19,12 @@ export function formatOf(contentType: string | undefined): Format | undefined {
 /** The same content as JSON. Several values, as in a bulk request, become one line each. */
 export function asJson(body: Buffer, format: Format): Buffer {
   if (format === 'json' || body.length === 0) return body
+  if (format === 'yaml' && body.length > yamlBytesMax)
+    throw new SearchError(413, 'content_too_large_exception', `the body has ${body.length} bytes, YAML may have ${yamlBytesMax}. Send JSON`)
   try {
     if (format === 'yaml') return Buffer.from(jsonOfYaml(body.toString()))
     if (format === 'cbor') return Buffer.from(jsonText(readCbor(body)))
-    const values = readSmile(body).map(jsonText)
+    const values = Array.from(readSmile(body), jsonText)
     return Buffer.from(values.length === 1 ? values[0] : `${values.join('\n')}\n`)
   } catch (cause) {
     throw new SearchError(400, 'x_content_parse_exception', `the body is not valid ${format}: ${(cause as Error).message}`)
@@ -33,7 +36,8 @@ const yamlAliasesMax = 100
 
 /** Numbers keep their text: JavaScript would write `2.0` as 2, and lose digits of large ones. */
 function jsonOfYaml(text: string): string {
-  const document = parseDocument(text)
+  // The check for repeated keys compares each with all others.
+  const document = parseDocument(text, { uniqueKeys: false })
   if (document.errors.length > 0) throw document.errors[0]
   let aliases = 0
   const write = (node: unknown): string => {

@@ -7,6 +7,7 @@
  */
 
 import { double } from './json-text.ts'
+import { valuesMax } from './limits.ts'
 
 /** Strings of up to 64 bytes can be referenced. After 1024 of them, the table is cleared. */
 const sharedBytesMax = 64
@@ -19,18 +20,16 @@ const endOfContent = 0xff
 class SmileError extends Error {}
 
 /** Returns the values one after the other: a bulk request has many. */
-export function readSmile(bytes: Buffer): unknown[] {
-  const values: unknown[] = []
+export function* readSmile(bytes: Buffer): Generator<unknown> {
   let at = 0
   while (at < bytes.length) {
     if (bytes[at] === endOfContent) at++
     else {
       const reader = new Reader(bytes, at)
-      values.push(reader.value())
+      yield reader.value()
       at = reader.at
     }
   }
-  return values
 }
 
 class Reader {
@@ -40,6 +39,7 @@ class Reader {
   #texts: string[] = []
   readonly #hasSharedTexts: boolean
   #depth = 0
+  #count = 0
 
   constructor(bytes: Buffer, at: number) {
     this.#bytes = bytes
@@ -52,6 +52,7 @@ class Reader {
   }
 
   value(): unknown {
+    if (++this.#count > valuesMax) throw new SmileError(`it has more than ${valuesMax} values`)
     const type = this.#byte()
     if (type >= 0x01 && type <= 0x1f) return this.#shared(this.#texts, type - 1)
     if (type >= 0x40 && type <= 0x7f) return this.#text(type - 0x40 + 1)

@@ -1,6 +1,7 @@
 /** Collects the values of one field while a segment is built, and sorts them at the end. */
 import { asciiWords } from '../analysis/ascii-words.ts'
 import { wordLengthMax, type StandardTokenizer } from '../analysis/standard-tokenizer.ts'
+import type { Token } from '../analysis/token.ts'
 import type { Field } from '../mapping/field.ts'
 import { FloatList, IntList, VarintList } from './int-list.ts'
 import { lengthCode, type NumbersPart, type Part, type TermsPart, type TextPart } from './parts.ts'
@@ -15,8 +16,8 @@ interface Pair {
 export type FieldValue = string | number | Pair
 
 export interface FieldWriter {
-  /** Bytes are an ASCII text for a field with terms, or for a text field with the standard analyzer. */
-  add(document: number, value: FieldValue | SourceBytes): void
+  /** Bytes are an ASCII text for a field with terms, or for a text field with the standard analyzer. Other text is tokens. */
+  add(document: number, value: FieldValue | SourceBytes | Token[]): void
   finish(documentCount: number): Part
 }
 
@@ -47,7 +48,7 @@ export class TextWriter implements FieldWriter {
     this.#terms.push(this.#table.addText(term))
     this.#positions.push(position)
   }
-  add(document: number, value: FieldValue | SourceBytes): void {
+  add(document: number, value: FieldValue | SourceBytes | Token[]): void {
     const analyzer = this.#field.analyzer!
     if (document === this.#document) {
       const gap = Number(this.#field.params.position_increment_gap ?? -1)
@@ -60,12 +61,12 @@ export class TextWriter implements FieldWriter {
     }
     const before = this.#terms.size
     if (typeof value === 'object' && 'body' in value) this.#addBytes(value)
-    else if (analyzer.isStandard) {
+    else if (!Array.isArray(value)) {
       this.#text = String(value)
       this.#tokenizer.each(this.#text, this.#word)
     } else {
       const start = this.#position
-      for (const token of analyzer.analyze(String(value))) {
+      for (const token of value) {
         this.#push(token.term, start + token.position)
         this.#position = start + token.position + 1
       }
@@ -219,7 +220,7 @@ export class NumbersWriter implements FieldWriter {
   #lows: FloatList | undefined
   #isMulti = false
 
-  add(document: number, value: FieldValue): void {
+  add(document: number, value: number | Pair): void {
     const last = this.#documents.size - 1
     if (last >= 0 && this.#documents.items[last] === document) this.#isMulti = true
     this.#documents.push(document)
@@ -232,7 +233,7 @@ export class NumbersWriter implements FieldWriter {
       this.#values.push(value.high)
     } else {
       this.#lows?.push(0)
-      this.#values.push(value as number)
+      this.#values.push(value)
     }
   }
   finish(documentCount: number): NumbersPart {

@@ -12,6 +12,7 @@ import { javaText, type Mapping } from './mapping.ts'
 import { newDocument, type ParsedDocument } from './parsed-document.ts'
 import { fieldValue } from './values.ts'
 import { byName } from '../names.ts'
+import { TokenCount, type Token } from '../analysis/token.ts'
 
 type Json = Record<string, unknown>
 
@@ -44,6 +45,8 @@ const ignoredField = new Field({
 })
 /** Deeper objects are refused before their paths take much memory. */
 const depthMax = 200
+/** Characters of a refused value that the error repeats. */
+const previewMax = 10_000
 
 /** Larger documents are always parsed as text, because the scanner keeps its memory. */
 const scannedBytesMax = 1024 * 1024
@@ -59,6 +62,8 @@ export class DocumentParser implements ValueParser {
   #nestedCount = 0
   /** New fields for the mapping. */
   #additions: Json | undefined
+  #addedCount = 0
+  #tokenCount: TokenCount | undefined
   readonly #scanner = new DocumentScanner(this)
   #members: Members | undefined
   #generation = -1
@@ -108,7 +113,8 @@ export class DocumentParser implements ValueParser {
     if (!this.#isStored || error instanceof InexactNumber) throw error
   }
   #begin(): void {
-    this.#additions = undefined
+    this.#additions = this.#tokenCount = undefined
+    this.#addedCount = 0
     this.#nestedCount = 0
     this.#depth = 0
   }
@@ -228,8 +234,8 @@ export class DocumentParser implements ValueParser {
     into.nested.push(nested)
     this.#object(mapper, value as Json, nested, dynamic)
     if (String(mapper.params.include_in_parent) === 'true' || String(mapper.params.include_in_root) === 'true') {
-      into.fields.push(...nested.fields)
-      into.values.push(...nested.values)
+      for (const field of nested.fields) into.fields.push(field)
+      for (const own of nested.values) into.values.push(own)
     }
   }
 
@@ -291,7 +297,9 @@ export class DocumentParser implements ValueParser {
       const object = (at[part] ??= { type: known?.isNested ? 'nested' : 'object' }) as Json
       at = (object.properties ??= byName()) as Json
     }
-    if (at[key] === undefined) at[key] = definition
+    if (at[key] !== undefined) return
+    this.#mapping.checkRoom(++this.#addedCount)
+    at[key] = definition
   }
 
   #value(field: Field, value: unknown, into: ParsedDocument, dynamic: Dynamic): void {
@@ -329,9 +337,10 @@ export class DocumentParser implements ValueParser {
       if (field.type === 'long' || field.type === 'unsigned_long' || field.storage === 'terms' || field.storage === 'text')
         throw new InexactNumber()
     }
-    let converted: FieldValue | undefined
+    let converted: FieldValue | Token[] | undefined
     try {
       converted = fieldValue(field, value)
+      if (field.storage === 'text' && !field.analyzer!.isStandard) converted = this.#tokens(field, converted as string)
     } catch (error) {
       if (!(error instanceof SearchError)) throw error
       if ((field.ignoresMalformed ?? this.#ignoresMalformed) && typeof value !== 'object') {
@@ -346,6 +355,12 @@ export class DocumentParser implements ValueParser {
     }
     into.fields.push(field)
     into.values.push(converted)
+  }
+  /** An analyzer can refuse a text. That has to happen here, before the document is in the log. */
+  #tokens(field: Field, text: string): Token[] {
+    const tokens = field.analyzer!.analyze(text)
+    for (const token of tokens) (this.#tokenCount ??= new TokenCount()).add(token)
+    return tokens
   }
   #ignore(field: Field, into: ParsedDocument): void {
     into.fields.push(ignoredField)
@@ -364,7 +379,7 @@ export class DocumentParser implements ValueParser {
   }
 
   #failed(path: string, type: string, value: unknown): string {
-    return `failed to parse field [${path}] of type [${type}] in document with id '${this.#id}'. Preview of field's value: '${javaText(value)}'`
+    return `failed to parse field [${path}] of type [${type}] in document with id '${this.#id}'. Preview of field's value: '${javaText(value).slice(0, previewMax)}'`
   }
   #refusal(field: Field, value: unknown, cause: SearchError): SearchError {
     if (cause.causedBy?.type === 'max_bytes_length_exceeded_exception') return cause

@@ -13,7 +13,7 @@ function jsonTypeOf(value: unknown): string {
 }
 
 /** The syntax of a number in Java. */
-const javaNumber = /^\s*[+-]?(?:NaN|Infinity|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[dDfF]?)\s*$/
+const javaNumber = /^\s*[+-]?(?:NaN|Infinity|(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?[dDfF]?)\s*$/
 
 /** Returns the definition, or undefined for a value without a type, such as null. `isWhole`: the number was written without a fraction. */
 export function dynamicField(mapping: Mapping, formats: DateFormats, name: string, path: string, value: unknown): Json | undefined {
@@ -29,7 +29,7 @@ export function dynamicField(mapping: Mapping, formats: DateFormats, name: strin
       if (dateFormat !== undefined) type = 'date'
     }
   }
-  const template = mapping.dynamicTemplates.map((one) => Object.values(one)[0] as Json).find((one) => fits(one, name, path, type))
+  const template = mapping.dynamicTemplates.map((one) => Object.values(one)[0] as Json).find((one) => fits(mapping, one, name, path, type))
   if (template) {
     const filled = fill((template.mapping ?? {}) as Json, name, type) as Json
     const given = { ...filled }
@@ -50,13 +50,13 @@ export function dynamicField(mapping: Mapping, formats: DateFormats, name: strin
   }
 }
 
-function fits(template: Json, name: string, path: string, type: string): boolean {
+function fits(mapping: Mapping, template: Json, name: string, path: string, type: string): boolean {
   const wanted = template.match_mapping_type
   if (wanted !== undefined && wanted !== '*' && wanted !== type) return false
   const matches = (pattern: unknown, text: string): boolean =>
     [pattern]
       .flat()
-      .some((one) => (template.match_pattern === 'regex' ? new RegExp(`^(?:${String(one)})$`) : wildcard(String(one))).test(text))
+      .some((one) => (template.match_pattern === 'regex' ? mapping.matchesRegex(String(one), text) : wildcard(String(one)).test(text)))
   if (template.match !== undefined && !matches(template.match, name)) return false
   if (template.unmatch !== undefined && matches(template.unmatch, name)) return false
   if (template.path_match !== undefined && !matches(template.path_match, path)) return false

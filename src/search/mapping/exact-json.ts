@@ -2,22 +2,22 @@
  * Parses JSON with numbers that JavaScript cannot represent or would write differently. It is slower than `JSON.parse`, so it is only used
  * when necessary.
  */
-import { JsonText } from '../api/json-text.ts'
+import { JsonText, replaceOutsideStrings } from '../api/json-text.ts'
 
 const mark = '\u0000long'
-const numberToken = /"(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g
+const numberToken = /-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g
 
 /** Replaces the numbers for which `isOdd` is true by the result of `make`. */
 function parseMarked(text: string, isOdd: (token: string) => boolean, make: (token: string) => unknown): unknown {
-  const marked = text.replace(numberToken, (token) => (token.startsWith('"') || !isOdd(token) ? token : `{"\\u0000long":"${token}"}`))
+  const marked = replaceOutsideStrings(text, numberToken, (token) => (isOdd(token) ? `{"\\u0000long":"${token}"}` : token))
   return JSON.parse(marked, (_, value: unknown) =>
     value !== null && typeof value === 'object' && mark in value ? make((value as Record<string, string>)[mark]) : value,
   )
 }
 
-/** Converts integers above 2^53 to bigints. */
+/** Converts integers above 2^53 to bigints. Those of more than 1,000 digits fit no field, and would take long to convert. */
 export const parseExactly = (text: string): unknown =>
-  parseMarked(text, (token) => token.length > 15 && /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)), BigInt)
+  parseMarked(text, (token) => /^-?\d{16,1000}$/.test(token) && !Number.isSafeInteger(Number(token)), BigInt)
 
 /** Like `JSON.parse`, but without losing digits. */
 export function parseJson(text: string): unknown {

@@ -5,6 +5,7 @@ import type { DateFormats } from '../dates/date-format.ts'
 import { isPattern, wildcard } from '../names.ts'
 import { fieldTypes, isDate } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
+import { userPattern, watched } from '../analysis/user-pattern.ts'
 
 type Json = Record<string, unknown>
 
@@ -62,6 +63,16 @@ export class Mapping {
 
   get nestedObjectsMax(): number {
     return this.#limits().nestedObjects
+  }
+  /** Whether a name matches the regular expression of a dynamic template. */
+  matchesRegex(pattern: string, name: string): boolean {
+    const whole = userPattern(`^(?:${pattern})$`, '')
+    return watched(this.#analyzers.watchdog, pattern, (text: string) => whole.test(text))(name)
+  }
+  /** Throws if the index has no room for so many more fields. */
+  checkRoom(addedCount: number): void {
+    const { totalFields } = this.#limits()
+    if (this.fieldCount + addedCount > totalFields) throw illegalArgument(`Limit of total fields [${totalFields}] has been exceeded`)
   }
   get hasNested(): boolean {
     return this.#nestedCount > 0
@@ -167,7 +178,7 @@ export class Mapping {
   }
   #checkLimits(): void {
     const limits = this.#limits()
-    if (this.fieldCount > limits.totalFields) throw illegalArgument(`Limit of total fields [${limits.totalFields}] has been exceeded`)
+    this.checkRoom(0)
     if (this.#nestedCount > limits.nestedFields) throw illegalArgument(`Limit of nested fields [${limits.nestedFields}] has been exceeded`)
   }
 
@@ -179,6 +190,7 @@ export class Mapping {
       if (definition === null || typeof definition !== 'object' || Array.isArray(definition))
         throw mappingError(`Expected map for property [fields] on field [${name}] but got a class java.lang.String`)
       this.#mergeAt(parent, name, definition as Json, isCreation)
+      this.checkRoom(0)
     }
   }
   /** A dotted name creates the enclosing objects. */

@@ -1,4 +1,5 @@
 /** The values of a document for a segment. */
+import type { Token } from '../analysis/token.ts'
 import type { FieldValue } from '../engine/field-writers.ts'
 import type { SourceBytes } from '../engine/source-bytes.ts'
 import type { Field } from './field.ts'
@@ -6,7 +7,7 @@ import type { Field } from './field.ts'
 export interface ParsedDocument {
   readonly fields: Field[]
   /** Bytes are an ASCII text, and valid until the next document is parsed. */
-  readonly values: (FieldValue | SourceBytes)[]
+  readonly values: (FieldValue | SourceBytes | Token[])[]
   /** The documents for objects of nested fields. They are stored before this one. */
   readonly nested: ParsedDocument[]
   readonly nestedPath: string | undefined

@@ -2,6 +2,8 @@
 import { isDate } from './field-queries.ts'
 import { type KqlNode, type Literal, readKql } from './kql-grammar.ts'
 import type { QueryDsl } from './query-dsl.ts'
+import { hasParts } from '../names.ts'
+import { ClauseCount } from '../query/clause-count.ts'
 
 export { KqlSyntaxError } from './kql-grammar.ts'
 
@@ -28,6 +30,7 @@ export function parseKql(text: string, options: KqlOptions = {}): QueryDsl {
 class Writer {
   readonly #fields: readonly KqlField[]
   readonly #byName: ReadonlyMap<string, KqlField>
+  readonly #clauses = new ClauseCount()
   readonly #timeZone: { time_zone?: string }
 
   constructor({ fields = [], timeZone }: KqlOptions) {
@@ -88,8 +91,9 @@ class Writer {
     const name = `${prefix}${shown(field)}`
     const unknown = [{ name, type: '' }]
     if (field.kind === 'value') return [this.#byName.get(name) ?? unknown[0]]
-    const pattern = new RegExp(`^${[prefix + field.parts[0], ...field.parts.slice(1)].map(literally).join('[^]*')}$`)
-    const matching = this.#fields.filter((known) => pattern.test(known.name))
+    const parts = [prefix + field.parts[0], ...field.parts.slice(1)]
+    const matching = this.#fields.filter((known) => hasParts(known.name, parts))
+    this.#clauses.add(matching.length)
     return matching.length > 0 ? matching : unknown
   }
 }
@@ -111,8 +115,4 @@ function shown(literal: Literal): string | number | boolean | null {
 /** Escapes text for `query_string`. Kibana also escapes digits, which has no effect there. */
 function escaped(parts: readonly string[]): string {
   return parts.map((part) => part.replace(/[+-=&|><!(){}[\]^"~*?:\\/]/g, '\\$&')).join('*')
-}
-
-function literally(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
 }

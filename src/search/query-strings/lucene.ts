@@ -3,6 +3,7 @@ import { fuzzyQuery, isAnalyzed, isDate, isOfText, prefixQuery } from './field-q
 import { type LuceneNode, type LuceneTerm, type Occur, readLucene } from './lucene-grammar.ts'
 import { bestOf, boosted, type IndexFields, matchNone, type QueryDsl } from './query-dsl.ts'
 import { boostedNames, type TargetField, targetFields } from './target-fields.ts'
+import { ClauseCount } from '../query/clause-count.ts'
 
 export { LuceneSyntaxError } from './lucene-grammar.ts'
 
@@ -53,6 +54,7 @@ class Writer {
   readonly #index: IndexFields
   readonly #defaults: readonly string[]
   readonly #lenient: boolean
+  readonly #clauses = new ClauseCount()
 
   constructor(given: QueryStringParameters, index: IndexFields) {
     this.#given = given
@@ -179,6 +181,7 @@ class Writer {
 
   #fields(field: string | undefined, isQuoted = false): readonly TargetField[] {
     const fields = targetFields(field === undefined || field === this.#defaults[0] ? this.#defaults : [field], this.#index, field)
+    this.#clauses.add(fields.length)
     const suffix = isQuoted ? this.#given.quote_field_suffix : undefined
     if (suffix === undefined) return fields
     return fields.map((one) => (this.#index.typeOf(one.name + suffix) === undefined ? one : { ...one, name: one.name + suffix }))

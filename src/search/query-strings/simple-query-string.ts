@@ -7,6 +7,7 @@
 import { fuzzyQuery, isOfText, prefixQuery } from './field-queries.ts'
 import { bestOf, boosted, type IndexFields, matchNone, type QueryDsl } from './query-dsl.ts'
 import { boostedNames, type TargetField, targetFields } from './target-fields.ts'
+import { ClauseCount } from '../query/clause-count.ts'
 
 export interface SimpleQueryStringParameters {
   readonly query: string
@@ -81,6 +82,7 @@ class Reader {
   readonly #default: Occur
   /** The end of each group by its beginning. All are found in one pass, so that deep nesting does not cost more. */
   readonly #closing = new Map<number, number>()
+  readonly #clauses = new ClauseCount()
   #at = 0
 
   constructor(given: SimpleQueryStringParameters, index: IndexFields) {
@@ -200,6 +202,7 @@ class Reader {
 
   #match(fields: readonly TargetField[], query: string, type: string, slop = 0): QueryDsl {
     if (fields.length === 0) return matchNone
+    this.#clauses.add(fields.length)
     const { analyzer } = this.#given
     return {
       multi_match: {
@@ -215,6 +218,7 @@ class Reader {
   }
 
   #each(query: (name: string) => QueryDsl): QueryDsl {
+    this.#clauses.add(this.#fields.length)
     const fields = this.#lenient ? this.#fields.filter(({ name }) => isOfText(this.#index.typeOf(name))) : this.#fields
     return bestOf(
       fields.map(({ name, boost }) => boosted(query(name), boost)),

@@ -15,6 +15,7 @@ import { nestedQuery } from './nested-query.ts'
 import { queryStringQueries } from './query-string.ts'
 import { rangeQueries } from './range-query.ts'
 import { termQueries } from './term-queries.ts'
+import { parseBody } from '../api/body.ts'
 
 type Compiler = (body: unknown, context: QueryContext) => Query
 
@@ -34,7 +35,7 @@ const kinds: Readonly<Record<string, Compiler>> = {
   ...queryStringQueries,
   nested: nestedQuery,
   more_like_this: moreLikeThis,
-  wrapper: (body, context) => context.compile(JSON.parse(Buffer.from(String((body as Json).query), 'base64').toString())),
+  wrapper: (body, context) => context.compile(parseBody(Buffer.from(String((body as Json).query), 'base64').toString())),
   script: needsScripts('script'),
   script_score: needsScripts('script_score'),
   terms_set: needsScripts('terms_set'),

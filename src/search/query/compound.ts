@@ -1,5 +1,5 @@
 /** Queries that combine other queries: `bool`, `dis_max`, `constant_score`, `boosting`, `function_score`. */
-import { illegalArgument, parsingError } from '../api/errors.ts'
+import { parsingError } from '../api/errors.ts'
 import { and, andNot, fullBits, hasBit, membersOf, newBits, or, setBit, type Bits } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import { boostOf, checkOptions, type Json, type QueryContext } from './context.ts'
@@ -7,6 +7,7 @@ import { minimumOf } from './minimum-should-match.ts'
 import { boosted, constant, matchNone, scoreAt, type Matches, type Query } from './matches.ts'
 import { functionScore } from './function-score.ts'
 import { anyOf } from './term-queries.ts'
+import { checkClauses } from './clause-count.ts'
 
 interface Clauses {
   must?: readonly Query[]
@@ -105,14 +106,9 @@ export const compoundQueries: Readonly<Record<string, (body: unknown, context: Q
   bool: (body, context) => {
     const options = (body ?? {}) as Json
     checkOptions('bool', options, boolOptions)
-    const clauses = (name: string): Query[] => {
-      const given = options[name]
-      if (given === undefined || given === null) return []
-      return [given].flat().map((one) => context.compile(one))
-    }
-    const [must, filter, should, mustNot] = ['must', 'filter', 'should', 'must_not'].map(clauses)
-    const limit = 1024
-    if (must.length + filter.length + should.length + mustNot.length > limit) throw illegalArgument(`maxClauseCount is set to ${limit}`)
+    const lists = ['must', 'filter', 'should', 'must_not'].map((name) => [options[name] ?? []].flat())
+    checkClauses(lists.reduce((sum, list) => sum + list.length, 0))
+    const [must, filter, should, mustNot] = lists.map((list) => list.map((one) => context.compile(one)))
     const given = options.minimum_should_match
     const minimum = given === undefined ? undefined : minimumOf(given, should.length)
     if (must.length + filter.length + should.length + mustNot.length === 0)

@@ -7,6 +7,7 @@ import { isPattern, wildcard } from '../names.ts'
 import type { Index } from '../searchable-index.ts'
 import type { Matches, Query } from './matches.ts'
 import { statisticsOf, type FieldStatistics } from './scoring.ts'
+import { ClauseCount } from './clause-count.ts'
 
 export type Json = Record<string, unknown>
 
@@ -35,6 +36,8 @@ export class QueryContext {
   /** The whole query, for highlighting. */
   topQuery: Query | undefined
   readonly #found = new WeakMap<Query, Map<SegmentView, Matches>>()
+  /** Those of the outermost query that is being compiled. */
+  clauses = new ClauseCount()
   #depth = 0
 
   constructor(parts: {
@@ -58,6 +61,7 @@ export class QueryContext {
   }
 
   compile(json: unknown): Query {
+    if (this.#depth === 0) this.clauses = new ClauseCount()
     if (++this.#depth > depthMax)
       throw illegalArgument(
         `The nested depth of the query exceeds the maximum nested depth for bool queries set in [indices.query.bool.max_nested_depth]`,

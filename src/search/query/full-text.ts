@@ -11,6 +11,7 @@ import { constant, matchNone, type Query } from './matches.ts'
 import { minimumOf } from './minimum-should-match.ts'
 import { phraseQuery, type PhraseSlot } from './phrase-query.ts'
 import { anyOf, fuzzyQuery, patternQuery, valueQuery, wordQuery } from './term-queries.ts'
+import { checkClauses } from './clause-count.ts'
 
 const matchOptions =
   'query operator analyzer minimum_should_match fuzziness prefix_length max_expansions fuzzy_rewrite fuzzy_transpositions lenient cutoff_frequency zero_terms_query auto_generate_synonyms_phrase_query type slop'
@@ -20,6 +21,13 @@ function queryAnalyzer(context: QueryContext, field: Field, options: Json, isPhr
   const name = String(options.analyzer)
   if (!context.index.analyzers.has(name)) throw parsingError(`[match] analyzer [${name}] not found`)
   return context.index.analyzers.get(name)
+}
+/** The words of a query's text. */
+function wordsOf(context: QueryContext, field: Field, text: unknown, options: Json, isPhrase = false): Token[] {
+  const tokens = queryAnalyzer(context, field, options, isPhrase).analyze(String(text))
+  if (!isPhrase) checkClauses(new Set(tokens.map(({ position }) => position)).size)
+  context.clauses.add(tokens.length)
+  return tokens
 }
 const isLenient = (options: Json): boolean => options.lenient === true || options.lenient === 'true'
 /** The field cannot contain the text of the query. That is an error, unless the query is lenient. */
@@ -72,7 +80,7 @@ function matchQuery(context: QueryContext, path: string, text: unknown, options:
       context,
     )
   }
-  const slots = slotsOf(queryAnalyzer(context, field, options).analyze(String(text)))
+  const slots = slotsOf(wordsOf(context, field, text, options))
   if (slots.length === 0)
     return String(options.zero_terms_query ?? 'none').toLowerCase() === 'all'
       ? constant(boost, ({ segment }) => fullBits(segment.size))
@@ -107,7 +115,7 @@ function matchPhrase(context: QueryContext, path: string, text: unknown, options
     )
   if (field.params.index_options === 'docs' || field.params.index_options === 'freqs')
     throw illegalArgument(`field:[${path}] was indexed without position data; cannot run PhraseQuery`)
-  const found = slotsOf(queryAnalyzer(context, field, options, true).analyze(String(text)))
+  const found = slotsOf(wordsOf(context, field, text, options, true))
   if (found.length === 0)
     return String(options.zero_terms_query ?? 'none').toLowerCase() === 'all'
       ? constant(boost, ({ segment }) => fullBits(segment.size))
@@ -131,7 +139,7 @@ function matchBoolPrefix(context: QueryContext, path: string, text: unknown, opt
   if (!field) return matchNone
   const boost = boostOf(options)
   if (field.storage !== 'text') return patternQuery(context, field, { prefix: String(text), test: () => true }, boost)
-  const tokens = queryAnalyzer(context, field, options).analyze(String(text))
+  const tokens = wordsOf(context, field, text, options)
   const clauses = tokens.map(({ term }, index) =>
     index === tokens.length - 1
       ? patternQuery(context, field, { prefix: term, test: () => true }, boost)
@@ -158,6 +166,7 @@ function multiMatch(context: QueryContext, options: Json): Query {
   const fields = context.expand(options.fields === undefined ? ['*'] : ([options.fields].flat() as string[]))
   const max = 1024
   if (fields.size > max) throw illegalArgument(`field expansion matches too many fields, limit: ${max}, got: ${fields.size}`)
+  context.clauses.add(fields.size)
   const { fields: _f, tie_breaker: _t, type: _y, query: _q, boost: _b, ...rest } = options
   const shared = { ...rest, ...(isDefault && options.lenient === undefined && { lenient: true }) }
   const overall = boostOf(options)
@@ -197,7 +206,8 @@ function crossFields(
         group.map(([path, boost]) => matchQuery(context, path, text, { ...options, boost })),
         tie,
       )
-    const tokens = queryAnalyzer(context, first, options).analyze(text)
+    const tokens = wordsOf(context, first, text, options)
+    context.clauses.add(tokens.length * (group.length - 1))
     const clauses = tokens.map(({ term }) =>
       bestOf(
         group.map(([path, boost]) => wordQuery(context, context.field(path)!, term, boost)),

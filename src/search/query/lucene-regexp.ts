@@ -3,103 +3,28 @@
  * expression. The time is linear in the length of the text, and the number of derivatives is limited.
  */
 import { illegalArgument } from '../api/errors.ts'
+import { Expressions, type Expression, type Ranges } from './expressions.ts'
 
-interface Node {
-  readonly kind: 'nothing' | 'empty' | 'set' | 'then' | 'or' | 'and' | 'not' | 'star'
-  /** Equivalent expressions have the same key. */
-  readonly key: string
-  readonly isNullable: boolean
-  readonly items: readonly Node[]
-  readonly ranges: readonly (readonly [number, number])[]
-}
-const node = (kind: Node['kind'], key: string, isNullable: boolean, items: readonly Node[] = [], ranges: Node['ranges'] = []): Node => ({
-  kind,
-  key,
-  isNullable,
-  items,
-  ranges,
-})
-const nothing = node('nothing', '∅', false)
-const empty = node('empty', 'ε', true)
-const topPoint = 0x10ffff
 const maxLength = 1000
+/** Only for the words of Elasticsearch's error. */
 const statesMax = 10_000
-
-const setOf = (ranges: Node['ranges'], isNegated = false): Node => {
-  let kept = ranges
-  if (isNegated) {
-    const inverse: [number, number][] = []
-    let from = 0
-    for (const [low, high] of [...ranges].sort((a, b) => a[0] - b[0])) {
-      if (low > from) inverse.push([from, low - 1])
-      from = Math.max(from, high + 1)
-    }
-    if (from <= topPoint) inverse.push([from, topPoint])
-    kept = inverse
-  }
-  return kept.length === 0 ? nothing : node('set', `[${kept.join(';')}]`, false, [], kept)
-}
-const any = setOf([[0, topPoint]])
-const star = (item: Node): Node =>
-  item.kind === 'star' ? item : item === nothing || item === empty ? empty : node('star', `(${item.key})*`, true, [item])
-const anything = star(any)
-function then(left: Node, right: Node): Node {
-  if (left === nothing || right === nothing) return nothing
-  if (left === empty) return right
-  if (right === empty) return left
-  return node('then', `(${left.key}·${right.key})`, left.isNullable && right.isNullable, [left, right])
-}
-function or(...given: readonly Node[]): Node {
-  const items = new Map<string, Node>()
-  for (const item of given.flatMap((one) => (one.kind === 'or' ? one.items : [one]))) if (item !== nothing) items.set(item.key, item)
-  if (items.has(anything.key)) return anything
-  const kept = [...items.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
-  if (kept.length < 2) return kept[0] ?? nothing
-  return node(
-    'or',
-    `(${kept.map(({ key }) => key).join('|')})`,
-    kept.some(({ isNullable }) => isNullable),
-    kept,
-  )
-}
-function and(left: Node, right: Node): Node {
-  if (left === nothing || right === nothing) return nothing
-  if (left.key === right.key || right.key === anything.key) return left
-  if (left.key === anything.key) return right
-  return node('and', `(${left.key}&${right.key})`, left.isNullable && right.isNullable, [left, right])
-}
-const not = (item: Node): Node => (item.kind === 'not' ? item.items[0] : node('not', `~(${item.key})`, !item.isNullable, [item]))
-
-function derivative(of: Node, point: number): Node {
-  const { items } = of
-  switch (of.kind) {
-    case 'nothing':
-    case 'empty':
-      return nothing
-    case 'set':
-      return of.ranges.some(([low, high]) => point >= low && point <= high) ? empty : nothing
-    case 'then': {
-      const first = then(derivative(items[0], point), items[1])
-      return items[0].isNullable ? or(first, derivative(items[1], point)) : first
-    }
-    case 'or':
-      return or(...items.map((item) => derivative(item, point)))
-    case 'and':
-      return and(derivative(items[0], point), derivative(items[1], point))
-    case 'not':
-      return not(derivative(items[0], point))
-    case 'star':
-      return then(derivative(items[0], point), of)
-  }
+const rangesOf = (...pairs: string[]): Ranges => pairs.map((pair) => [pair.charCodeAt(0), pair.charCodeAt(1)])
+/** After a backslash. The capital letter means all other characters. */
+const classes: Readonly<Record<string, Ranges>> = {
+  d: rangesOf('09'),
+  s: rangesOf('\t\n', '\r\r', '  '),
+  w: rangesOf('09', 'AZ', '__', 'az'),
 }
 
 class Reader {
+  readonly #make: Expressions
   readonly #points: readonly string[]
   readonly #isInsensitive: boolean
   readonly #flags: ReadonlySet<string>
   #at = 0
 
-  constructor(text: string, isInsensitive: boolean, flags: ReadonlySet<string>) {
+  constructor(make: Expressions, text: string, isInsensitive: boolean, flags: ReadonlySet<string>) {
+    this.#make = make
     this.#points = [...text]
     this.#isInsensitive = isInsensitive
     this.#flags = flags
@@ -119,34 +44,34 @@ class Reader {
     if (!this.#take(character)) throw illegalArgument(`expected '${character}' at position ${this.#at}`)
   }
 
-  read(): Node {
-    if (this.#points.length === 0) return empty
+  read(): Expression {
+    if (this.#points.length === 0) return this.#make.empty
     const expression = this.#union()
     if (this.#at < this.#points.length) throw illegalArgument(`end-of-string expected at position ${this.#at}`)
     return expression
   }
-  #union(): Node {
+  #union(): Expression {
     const items = [this.#intersection()]
     while (this.#take('|')) items.push(this.#intersection())
-    return or(...items)
+    return this.#make.or(items)
   }
-  #intersection(): Node {
+  #intersection(): Expression {
     let left = this.#sequence()
-    while (this.#has('INTERSECTION') && this.#take('&')) left = and(left, this.#sequence())
+    while (this.#has('INTERSECTION') && this.#take('&')) left = this.#make.and(left, this.#sequence())
     return left
   }
-  #sequence(): Node {
-    const items: Node[] = []
+  #sequence(): Expression {
+    const items: Expression[] = []
     while (this.#at < this.#points.length && !this.#peek(')') && !this.#peek('|') && !(this.#has('INTERSECTION') && this.#peek('&')))
       items.push(this.#repeated())
-    return items.reduceRight((right, left) => then(left, right), empty)
+    return this.#make.sequence(items)
   }
-  #repeated(): Node {
+  #repeated(): Expression {
     let item = this.#complement()
     for (;;) {
-      if (this.#take('?')) item = or(item, empty)
-      else if (this.#take('*')) item = star(item)
-      else if (this.#take('+')) item = then(item, star(item))
+      if (this.#take('?')) item = this.#make.or([item, this.#make.empty])
+      else if (this.#take('*')) item = this.#make.star(item)
+      else if (this.#take('+')) item = this.#make.pair(item, this.#make.star(item))
       else if (this.#take('{')) {
         const min = this.#number()
         let max = min
@@ -154,9 +79,10 @@ class Reader {
         this.#need('}')
         if (min > 1000 || (max !== Infinity && max > 1000)) throw tooComplex(this.#points.join(''))
         const one = item
-        let repeated: Node = max === Infinity ? star(one) : empty
-        for (let count = min; max !== Infinity && count < max; count++) repeated = or(then(one, repeated), empty)
-        for (let count = 0; count < min; count++) repeated = then(one, repeated)
+        let repeated: Expression = max === Infinity ? this.#make.star(one) : this.#make.empty
+        for (let count = min; max !== Infinity && count < max; count++)
+          repeated = this.#make.or([this.#make.pair(one, repeated), this.#make.empty])
+        for (let count = 0; count < min; count++) repeated = this.#make.pair(one, repeated)
         item = repeated
       } else return item
     }
@@ -167,10 +93,10 @@ class Reader {
     if (digits === '') throw illegalArgument(`integer expected at position ${this.#at}`)
     return Number(digits)
   }
-  #complement(): Node {
-    return this.#has('COMPLEMENT') && this.#take('~') ? not(this.#complement()) : this.#class()
+  #complement(): Expression {
+    return this.#has('COMPLEMENT') && this.#take('~') ? this.#make.not(this.#complement()) : this.#class()
   }
-  #class(): Node {
+  #class(): Expression {
     if (!this.#take('[')) return this.#simple()
     const isNegated = this.#take('^')
     const ranges: [number, number][] = []
@@ -182,78 +108,43 @@ class Reader {
       if (this.#points[this.#at - 1] === '-' && this.#peek(']')) ranges.push([45, 45])
     }
     this.#need(']')
-    return setOf(ranges, isNegated)
+    return this.#make.setOf(ranges, isNegated)
   }
   #point(): number {
     this.#take('\\')
     if (this.#at >= this.#points.length) throw illegalArgument('unexpected end-of-string')
     return this.#points[this.#at++].codePointAt(0)!
   }
-  #literal(character: string): Node {
+  #literal(character: string): Expression {
     const forms = this.#isInsensitive ? new Set([character.toLowerCase(), character.toUpperCase()]) : [character]
-    return setOf([...forms].map((form) => [form.codePointAt(0)!, form.codePointAt(0)!] as const))
+    return this.#make.setOf([...forms].map((form) => [form.codePointAt(0)!, form.codePointAt(0)!] as const))
   }
-  #simple(): Node {
-    if (this.#take('.')) return any
-    if (this.#has('EMPTY') && this.#take('#')) return nothing
-    if (this.#has('ANYSTRING') && this.#take('@')) return anything
+  #simple(): Expression {
+    if (this.#take('.')) return this.#make.any
+    if (this.#has('EMPTY') && this.#take('#')) return this.#make.nothing
+    if (this.#has('ANYSTRING') && this.#take('@')) return this.#make.anything
     if (this.#take('"')) {
-      const characters: Node[] = []
+      const characters: Expression[] = []
       while (this.#at < this.#points.length && !this.#peek('"')) characters.push(this.#literal(this.#points[this.#at++]))
       this.#need('"')
-      return characters.reduceRight((right, left) => then(left, right), empty)
+      return this.#make.sequence(characters)
     }
     if (this.#take('(')) {
-      if (this.#take(')')) return empty
+      if (this.#take(')')) return this.#make.empty
       const inside = this.#union()
       this.#need(')')
       return inside
     }
     if (this.#has('INTERVAL') && this.#peek('<')) return this.#interval()
     if (this.#take('\\')) {
-      const character = this.#points[this.#at]
-      const classes: Readonly<Record<string, Node>> = {
-        d: setOf([[48, 57]]),
-        D: setOf([[48, 57]], true),
-        s: setOf([
-          [9, 10],
-          [13, 13],
-          [32, 32],
-        ]),
-        S: setOf(
-          [
-            [9, 10],
-            [13, 13],
-            [32, 32],
-          ],
-          true,
-        ),
-        w: setOf([
-          [48, 57],
-          [65, 90],
-          [95, 95],
-          [97, 122],
-        ]),
-        W: setOf(
-          [
-            [48, 57],
-            [65, 90],
-            [95, 95],
-            [97, 122],
-          ],
-          true,
-        ),
-      }
-      if (character !== undefined && character in classes) {
-        this.#at++
-        return classes[character]
-      }
+      const letter = this.#points[this.#at]?.toLowerCase()
+      if (letter in classes) return this.#make.setOf(classes[letter], this.#points[this.#at++] !== letter)
     }
     if (this.#at >= this.#points.length) throw illegalArgument('unexpected end-of-string')
     return this.#literal(this.#points[this.#at++])
   }
   /** `<1-100>`: an integer in that range. */
-  #interval(): Node {
+  #interval(): Expression {
     this.#need('<')
     const from = this.#number()
     this.#need('-')
@@ -261,7 +152,7 @@ class Reader {
     this.#need('>')
     if (to - from > 1000) throw tooComplex(this.#points.join(''))
     const texts = Array.from({ length: to - from + 1 }, (_, index) => String(from + index))
-    return or(...texts.map((text) => [...text].map((digit) => this.#literal(digit)).reduceRight((right, left) => then(left, right), empty)))
+    return this.#make.or(texts.map((text) => this.#make.sequence([...text].map((digit) => this.#literal(digit)))))
   }
 }
 const tooComplex = (text: string): Error => illegalArgument(`Determinizing [${text}] would require more than ${statesMax} states.`)
@@ -280,24 +171,16 @@ export function luceneRegexp(
     throw illegalArgument(
       `The length of regex [${text.length}] used in the Regexp Query request has exceeded the allowed maximum of [${maxLength}]. This maximum can be set by changing the [index.max_regex_length] index level setting.`,
     )
-  const start = new Reader(text, isInsensitive, new Set(flags.split('|'))).read()
-  const states = new Map<string, Map<number, Node>>()
+  const make = new Expressions(() => tooComplex(text))
+  const start = new Reader(make, text, isInsensitive, new Set(flags.split('|'))).read()
   const prefix = isInsensitive ? '' : (/^[\w /-]*(?![?*{|+])/.exec(text)?.[0] ?? '')
   return {
     prefix: /[|&~]/.test(text) ? '' : prefix.slice(0, /[?*{+]/.test(text[prefix.length] ?? '') ? -1 : undefined),
     test: (term) => {
       let at = start
       for (const character of term) {
-        const point = character.codePointAt(0)!
-        let next = states.get(at.key)
-        if (!next) {
-          if (states.size >= statesMax) throw tooComplex(text)
-          states.set(at.key, (next = new Map()))
-        }
-        let following = next.get(point)
-        if (!following) next.set(point, (following = derivative(at, point)))
-        if (following === nothing) return false
-        at = following
+        at = make.derivative(at, character.codePointAt(0)!)
+        if (at === make.nothing) return false
       }
       return at.isNullable
     },

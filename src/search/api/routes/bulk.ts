@@ -13,6 +13,8 @@ import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { BulkItems } from './bulk-items.ts'
 import { refreshAfterWrite, writtenBody } from './documents.ts'
+import { bulkActionsMax, checkJsonSize } from '../limits.ts'
+import { parseBody } from '../body.ts'
 
 interface Action {
   readonly kind: string
@@ -50,6 +52,7 @@ const metadata = new Set([
 function actionOf(line: string, number: number, request: ApiRequest): Action | undefined {
   const malformed = (expected: string, found: string): SearchError =>
     illegalArgument(`Malformed action/metadata line [${number}], expected ${expected} but found [${found}]`)
+  checkJsonSize(line)
   let json: unknown
   try {
     json = JSON.parse(line)
@@ -117,7 +120,7 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
   const nextLine = (): boolean => {
     start = end + 1
     if (start >= body.length) return false
-    end = body.indexOf(newline, start)
+    end = body[start] === newline ? start : body.indexOf(newline, start)
     lineNumber++
     return true
   }
@@ -137,7 +140,8 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
       if (!nextLine()) break
     }
     if (!action) continue
-    actions.push(action)
+    if (actions.push(action) > bulkActionsMax)
+      throw new SearchError(413, 'content_too_large_exception', `the request has more than ${bulkActionsMax} actions. Send smaller ones`)
     places.push(start)
     places.push(lineEnd())
   }
@@ -181,6 +185,9 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
         status: refusal.status,
         error: refusal.body(),
       })
+      // A document may have been refused because it took too long.
+      await node.pause()
+      index = undefined
     }
   }
   refreshAfterWrite(request, touched)
@@ -209,7 +216,7 @@ function change(node: SearchNode, request: ApiRequest, index: Index, action: Act
     const written = deleteDocument(index, id!, options)
     return { ...writtenBody(index, written, isForced), status: written.result === 'not_found' ? 404 : 200 }
   }
-  const body = parseKept(textOfBytes(source)) as Json
+  const body = parseBody(textOfBytes(source), parseKept) as Json
   const updated = updateDocument(node, index, id!, body, options)
   const filter = sourceFilterOf(action.source) ?? sourceFilterOf(body._source) ?? requestedSource(request)
   const { written } = updated

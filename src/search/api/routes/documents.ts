@@ -16,6 +16,7 @@ import { route, type Answer, type Route } from '../router.ts'
 import { writtenShards } from '../shards.ts'
 import { listOf } from '../../names.ts'
 import { shardOf } from '../../shard-number.ts'
+import { parseBody } from '../body.ts'
 
 const writeParams =
   'wait_for_active_shards refresh routing timeout version version_type if_seq_no if_primary_term op_type pipeline require_alias include_type_name'
@@ -91,7 +92,7 @@ function remove(node: SearchNode, request: ApiRequest): Answer {
 }
 function update(node: SearchNode, request: ApiRequest): Answer {
   request.needJson()
-  const body = parseKept(request.bodyText()) as Json
+  const body = parseBody(request.bodyText(), parseKept) as Json
   const options = writeOptions(request)
   const index = writeIndex(node, request.text('index')!, options)
   const { written, source } = updateDocument(node, index, request.text('id')!, body, options)

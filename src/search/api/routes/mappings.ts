@@ -101,12 +101,14 @@ function putSettings(node: SearchNode, request: ApiRequest): Answer {
     if (analysis.length > 0 && !index.isClosed)
       throw illegalArgument(`Can't update non dynamic settings [[${analysis.join(', ')}]] for open indices [[${index.name}/${index.uuid}]]`)
   }
-  for (const index of indices)
-    for (const [key, value] of Object.entries(changes)) {
-      if (keepsOld && index.settings[key] !== undefined && index.settings[key] !== null) continue
+  for (const index of indices) {
+    const own = Object.entries(changes).filter(([key]) => !keepsOld || (index.settings[key] ?? null) === null)
+    if (own.some(([key]) => key.startsWith('index.analysis.'))) index.useAnalysis({ ...index.settings, ...Object.fromEntries(own) })
+    for (const [key, value] of own) {
       if (value === null) delete index.settings[key]
       else index.settings[key] = value
     }
+  }
   return { body: { acknowledged: true } }
 }
 
