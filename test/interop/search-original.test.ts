@@ -20,8 +20,10 @@ describeWith(['elasticsearch'], 'random questions', () => {
     servers.push(await startSearchServer('elastic'), await startSearchServer('ottla'))
     await both('PUT', '/random', { settings: { number_of_replicas: 0 }, mappings })
     const lines = documents(seed, 1000).map((document, id) => `{"index":{"_id":"${id}"}}\n${JSON.stringify({ ...document, id })}\n`)
-    for (const { errors } of (await both('POST', '/random/_bulk?refresh=true', lines.join(''))) as { errors: boolean }[])
-      expect(errors).toBe(false)
+    // Each request makes a segment.
+    while (lines.length > 0)
+      for (const { errors } of (await both('POST', '/random/_bulk?refresh=true', lines.splice(0, 400).join(''))) as { errors: boolean }[])
+        expect(errors).toBe(false)
   })
   afterAll(() => Promise.all(servers.map((server) => server.stop())))
 

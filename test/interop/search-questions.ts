@@ -31,6 +31,7 @@ const dayMs = 86_400_000
 export const mappings = {
   properties: {
     '@timestamp': { type: 'date' },
+    'seen': { type: 'date' },
     'message': { type: 'text' },
     'level': { type: 'keyword' },
     'status': { type: 'integer' },
@@ -47,6 +48,8 @@ export const mappings = {
 
 const text = (dice: Dice): string => Array.from({ length: 1 + dice.below(7) }, () => dice.pick(words)).join(' ')
 const time = (dice: Dice): string => new Date(begin + dice.below(40 * dayMs)).toISOString()
+/** Near a day on which Europe changes its clocks. */
+const nearChange = (dice: Dice): number => Date.parse(dice.pick(['2026-03-27', '2026-10-23'])) + dice.below(4 * dayMs)
 
 export function documents(seed: number, count: number): Json[] {
   const dice = new Dice(seed)
@@ -54,6 +57,7 @@ export function documents(seed: number, count: number): Json[] {
     const all: Json = {
       '@timestamp': time(dice),
       'message': dice.happens(10) ? [text(dice), text(dice)] : text(dice),
+      'seen': dice.happens(4) ? [nearChange(dice), nearChange(dice)] : nearChange(dice),
       'level': dice.pick(levels),
       'status': dice.pick([200, 204, 301, 404, 500, 502]),
       'bytes': dice.happens(20) ? 2 ** 40 + dice.below(5) : dice.below(5000),
@@ -62,7 +66,7 @@ export function documents(seed: number, count: number): Json[] {
       'ok': dice.happens(2),
       'ip': dice.happens(10) ? `2001:db8::${dice.below(9)}` : `10.0.${dice.below(3)}.${dice.below(20)}`,
       'tags': Array.from({ length: dice.below(4) }, () => dice.pick(['a', 'b', 'c', 'd'])),
-      'host': { name: `web-${dice.below(4)}`, cpu: dice.below(100) },
+      'host': { name: `web-${dice.below(4)}`, cpu: dice.happens(4) ? [dice.below(100), dice.below(100)] : dice.below(100) },
       'items': Array.from({ length: dice.below(3) }, () => ({ name: dice.pick(['x', 'y', 'z']), price: dice.below(50) })),
       // Fields that are in no mapping.
       'extra': dice.pick(['17', 'plain words', 'x']),
@@ -173,6 +177,16 @@ export function aggregation(dice: Dice, depth = 0): Json {
         calendar_interval: dice.pick(['day', 'week', 'month']),
         time_zone: dice.pick(['UTC', 'Europe/Berlin', '-03:30']),
         min_doc_count: dice.below(2),
+      },
+    }),
+    () => ({
+      date_histogram: {
+        field: 'seen',
+        ...(dice.happens(3)
+          ? { calendar_interval: dice.pick(['hour', 'day', 'week']) }
+          : { fixed_interval: dice.pick(['90m', '2h', '3h', '12h', '1d', '7d']) }),
+        time_zone: dice.pick(['Europe/Berlin', 'Europe/London', 'Atlantic/Azores']),
+        min_doc_count: depth === 0 ? dice.below(2) : 1,
       },
     }),
     () => ({ histogram: { field: dice.pick(['bytes', 'seconds', 'host.cpu']), interval: dice.pick([100, 250, 1000]), min_doc_count: 1 } }),

@@ -19,7 +19,7 @@ interface Bounds {
 }
 
 /** Log lines are nearly in order, so the next value is mostly in the same bucket. */
-function byTime(groups: readonly Group[], source: Source, round: Rounding, keeps: boolean, hard?: Bounds): TimeBucket[] {
+function byTime(groups: readonly Group[], source: Source, round: Rounding, run: Run, keeps: boolean, hard?: Bounds): TimeBucket[] {
   const numbers = new Map<number, number>()
   const buckets = new Buckets(groups, keeps)
   let from = NaN
@@ -69,7 +69,7 @@ function byTime(groups: readonly Group[], source: Source, round: Rounding, keeps
     eachRange(groups, source, (low, high, place, group) => {
       const last = Math.min(high, hard?.max ?? Infinity)
       if (last === Infinity) throw illegalArgument(`a range of [${source.path}] has no end: [hard_bounds] must limit it`)
-      for (let key = round.floor(Math.max(low, hard?.min ?? -Infinity)); key <= last; key = round.next(key)) {
+      for (const { key } of withEmpty([], round, { min: Math.max(low, hard?.min ?? -Infinity), max: last }, run)) {
         const known = numbers.get(key)
         if (known === undefined) numbers.set(key, numbers.size)
         buckets.add(group, place, known ?? numbers.size - 1)
@@ -135,7 +135,7 @@ const dateHistogram: Aggregator = (aggregation, groups, run) => {
   const minCount = Number(body.min_doc_count ?? 0)
   const extended = boundsOf(body.extended_bounds, source, run, aggregation)
   const hard = boundsOf(body.hard_bounds, source, run, aggregation)
-  let found = byTime(groups, source, round, subs.length > 0, hard)
+  let found = byTime(groups, source, round, run, subs.length > 0, hard)
   if (minCount === 0 && (found.length > 0 || extended)) found = withEmpty(found, round, extended ?? {}, run)
   const bodies = found
     .filter(({ count }) => count >= minCount)
@@ -202,7 +202,7 @@ const autoDateHistogram: Aggregator = (aggregation, groups, run) => {
     if (chosen) break
   }
   const { round, text } = chosen ?? { round: rounding(formats, { calendar: 'year', zone }), text: '1y' }
-  const found = withEmpty(byTime(groups, source, round, aggregation.subs.length > 0), round, {}, run)
+  const found = withEmpty(byTime(groups, source, round, run, aggregation.subs.length > 0), round, {}, run)
   return {
     type: 'auto_date_histogram',
     body: {

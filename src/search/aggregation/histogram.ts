@@ -2,10 +2,20 @@
 import { illegalArgument } from '../api/errors.ts'
 import { double } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
-import { countBuckets, inside, type Aggregator } from './aggregation.ts'
+import { countBuckets, inside, type Aggregator, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
 import { orderOf, sortBuckets } from './terms.ts'
 import { eachNumber, eachRange, sourceOf } from './value-source.ts'
+
+function boundsOf(given: unknown): { min?: number; max?: number } | undefined {
+  if (given === undefined) return undefined
+  return Object.fromEntries(Object.entries(given as Json).flatMap(([name, value]) => (value === null ? [] : [[name, Number(value)]])))
+}
+/** Counts from 0, because adding 1 does not change a number beyond 2^53. */
+function stepsBetween(from: number, to: number, run: Run): number[] {
+  if (to - from > 65_535) countBuckets(run, to - from)
+  return Array.from({ length: to - from + 1 }, (_, index) => from + index)
+}
 
 export const histogramAggregations: Readonly<Record<string, Aggregator>> = {
   histogram: (aggregation, groups, run) => {
@@ -14,8 +24,8 @@ export const histogramAggregations: Readonly<Record<string, Aggregator>> = {
     if (!(interval > 0)) throw illegalArgument(`[interval] must be >0 for histogram aggregation [${aggregation.name}]`)
     const offset = Number(body.offset ?? 0)
     const minCount = Number(body.min_doc_count ?? 0)
-    const extended = body.extended_bounds as { min?: number; max?: number } | undefined
-    const hard = body.hard_bounds as { min?: number; max?: number } | undefined
+    const extended = boundsOf(body.extended_bounds)
+    const hard = boundsOf(body.hard_bounds)
     const source = sourceOf(aggregation, groups, run)
     if (source.field && source.field.storage === 'terms')
       throw illegalArgument(`Field [${source.path}] of type [${source.field.type}] is not supported for aggregation [histogram]`)
@@ -23,12 +33,13 @@ export const histogramAggregations: Readonly<Record<string, Aggregator>> = {
     const buckets = new Buckets(groups, aggregation.subs.length > 0)
     const stepOf = (value: number): number => Math.floor((value - offset) / interval)
     let last = -1
+    let lastGroup = -1
     let lastStep = NaN
     if (source.field?.storage === 'pairs')
       eachRange(groups, source, (low, high, place, group) => {
         const end = Math.min(high, hard?.max ?? Infinity)
         if (end === Infinity) throw illegalArgument(`a range of [${source.path}] has no end: [hard_bounds] must limit it`)
-        for (let step = stepOf(Math.max(low, hard?.min ?? -Infinity)); step * interval + offset <= end; step++) {
+        for (const step of stepsBetween(stepOf(Math.max(low, hard?.min ?? -Infinity)), stepOf(end), run)) {
           const known = numbers.get(step)
           if (known === undefined) numbers.set(step, numbers.size)
           buckets.add(group, place, known ?? numbers.size - 1)
@@ -44,7 +55,8 @@ export const histogramAggregations: Readonly<Record<string, Aggregator>> = {
         )
           return
         // Several values of a document in one bucket count once.
-        if (place === last && step === lastStep && source.field?.storage === 'numbers' && groups.length === 1) return
+        if (place === last && step === lastStep && group === lastGroup) return
+        lastGroup = group
         last = place
         lastStep = step
         let number = numbers.get(step)
@@ -62,8 +74,7 @@ export const histogramAggregations: Readonly<Record<string, Aggregator>> = {
       }
       if (extended?.min !== undefined) from = Math.min(from, stepOf(extended.min))
       if (extended?.max !== undefined) to = Math.max(to, stepOf(extended.max))
-      if (to - from > 65_535) countBuckets(run, to - from)
-      for (let step = from; step <= to; step++) steps.add(step)
+      for (const step of stepsBetween(from, to, run)) steps.add(step)
     }
     const found = [...steps].map((step) => {
       const number = numbers.get(step)

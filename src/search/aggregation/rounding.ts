@@ -40,7 +40,8 @@ export function rounding(formats: DateFormats, given: { calendar?: string; fixed
   const zone = given.zone ?? 'UTC'
   const offset = offsetMs(given.offset)
   formats.offsetAt(zone, 0)
-  const utc = (localMs: number): number => formats.utc(localMs, zone) ?? localMs
+  // Where the clocks skip midnight, the day begins with the change.
+  const utc = (localMs: number): number => formats.utc(localMs, zone) ?? localMs - formats.offsetAt(zone, localMs - fixedMs.d)
   const local = (ms: number): number => ms + formats.offsetAt(zone, ms)
   if (given.calendar !== undefined) {
     const unit = units[given.calendar]
@@ -65,16 +66,39 @@ export function rounding(formats: DateFormats, given: { calendar?: string; fixed
       `failed to parse setting [date_histogram.fixedInterval] with value [${given.fixed!}] as a time value: unit is missing or unrecognized`,
     )
   if (interval < 1) throw illegalArgument('Zero or negative time interval not supported')
+  const { floor, next } = fixedRounding(interval, (ms) => formats.offsetAt(zone, ms))
+  return { floor: (ms) => floor(ms - offset) + offset, next: (start) => next(start - offset) + offset }
+}
+/** Intervals begin at multiples of local time, so one in which the clocks change is shorter or longer. */
+function fixedRounding(interval: number, shiftAt: (ms: number) => number): Rounding {
   const floor = (ms: number): number => {
-    const shift = formats.offsetAt(zone, ms)
-    return Math.floor((ms + shift) / interval) * interval - shift
+    const shift = shiftAt(ms)
+    const start = Math.floor((ms + shift) / interval) * interval - shift
+    if (shiftAt(start) === shift) return start
+    const change = firstWhere(start, ms, (at) => shiftAt(at) === shift)
+    const skippedMs = shift - shiftAt(change - 1)
+    return start >= change - skippedMs ? change : floor(change - 1)
   }
-  return { floor: (ms) => floor(ms - offset) + offset, next: (start) => floor(start - offset + interval) + offset }
+  const next = (start: number): number =>
+    shiftAt(start) === shiftAt(start + interval)
+      ? floor(start + interval)
+      : firstWhere(start, start + interval + fixedMs.d, (at) => floor(at) > start)
+  return { floor, next }
+}
+/** The first millisecond at which `holds` is true. It is false at `from` and true at `to`. */
+function firstWhere(from: number, to: number, holds: (ms: number) => boolean): number {
+  let [low, high] = [Math.floor(from), Math.ceil(to)]
+  while (high - low > 1) {
+    const middle = low + Math.floor((high - low) / 2)
+    if (holds(middle)) high = middle
+    else low = middle
+  }
+  return high
 }
 function offsetMs(given: unknown): number {
   if (given === undefined || given === 0) return 0
   if (typeof given === 'number') return given
-  const match = /^([+-]?)(.+)$/.exec(String(given))!
+  const match = /^([+-]?)(.*)$/s.exec(String(given))!
   const size = fixedInterval(match[2]) ?? Number(match[2])
   if (Number.isNaN(size))
     throw new SearchError(
