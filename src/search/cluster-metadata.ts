@@ -4,6 +4,8 @@ import type { Disk } from '../host/host.ts'
 import type { DataStream } from './data-streams.ts'
 import type { FlatSettings } from './index-settings.ts'
 import type { ComponentTemplate, IndexTemplate, LegacyTemplate, Templates } from './templates/templates.ts'
+import { jsonText } from './api/json-text.ts'
+import { parseJson } from './mapping/exact-json.ts'
 
 const fileName = 'cluster.json'
 const formatVersion = 1
@@ -60,7 +62,7 @@ export class ClusterMetadata {
     const { disk, folder } = this.#server.parts
     if (!this.#isChanged || disk === undefined || folder === undefined) return this.#saving
     this.#isChanged = false
-    const text = JSON.stringify(this.#stored())
+    const text = jsonText(this.#stored())
     const write = async (): Promise<void> => {
       try {
         await disk.replaceFile(join(folder, fileName), text, { durable: true })
@@ -112,7 +114,7 @@ export class ClusterMetadata {
 function parsed(path: string, text: string): Stored {
   let stored: Stored
   try {
-    stored = JSON.parse(text) as Stored
+    stored = parseJson(text) as Stored
   } catch (cause) {
     throw new Error(`${path} is damaged: ${(cause as Error).message}. Restore it, or move it away to start without templates.`, { cause })
   }

@@ -6,6 +6,8 @@ import { SpareBatches } from './engine/slice-log.ts'
 import { IndexStorage } from './engine/storage.ts'
 import type { FlatSettings } from './index-settings.ts'
 import { Index, type Alias, type IndexTools } from './searchable-index.ts'
+import { jsonText } from './api/json-text.ts'
+import { parseJson } from './mapping/exact-json.ts'
 
 const formatVersion = 1
 const fileName = 'index.json'
@@ -107,7 +109,7 @@ export class IndexFiles {
   async #saveFacts(index: Index): Promise<void> {
     if (this.#gone.has(index)) return
     const { generation } = index.mapping
-    const text = JSON.stringify({
+    const text = jsonText({
       version: formatVersion,
       name: index.name,
       uuid: index.uuid,
@@ -136,7 +138,7 @@ export class IndexFiles {
       if (!(await this.#disk.facts(path))) continue
       try {
         const text = (await this.#disk.readFile(path)).toString()
-        const stored = JSON.parse(text) as Stored
+        const stored = parseJson(text) as Stored
         if (stored.version !== formatVersion) throw new Error(`${path} has format ${stored.version}, this release reads ${formatVersion}`)
         const { name, createdMs, settings } = stored
         const index = new Index({ name, uuid, createdMs, settings, tools, storage: this.storage(uuid) })

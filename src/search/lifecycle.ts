@@ -3,7 +3,6 @@
  *
  * Other phases and actions are ignored. They move data between machines or shrink it, which is pointless on one server.
  */
-import { SearchError } from './api/errors.ts'
 import type { Index } from './searchable-index.ts'
 import type { SearchNode } from './node.ts'
 import { hasReached, nextIndexName, rolloverOf } from './rollover.ts'
@@ -26,8 +25,7 @@ export function applyPolicies(node: SearchNode): void {
     try {
       applyPolicy(node, index, (policy.policy['phases'] ?? {}) as Phases)
     } catch (error) {
-      if (!(error instanceof SearchError)) throw error
-      node.parts.logger.warn('lifecycle policy not applied', { index: index.name, policy: name, reason: error.message })
+      node.parts.logger.warn('lifecycle policy not applied', { index: index.name, policy: name, reason: (error as Error).message })
     }
   }
 }

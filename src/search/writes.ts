@@ -8,6 +8,7 @@ import type { SearchNode } from './node.ts'
 import { shardOf } from './shard-number.ts'
 import type { Index } from './searchable-index.ts'
 import { checkJsonSize } from './api/limits.ts'
+import { failedToParse } from './mapping/document-parser.ts'
 
 export interface WriteOptions extends WriteConditions {
   readonly pipeline?: string
@@ -83,18 +84,12 @@ export function indexDocument(
   try {
     json = JSON.parse(text)
   } catch (cause) {
-    throw new SearchError(400, 'mapper_parsing_exception', 'failed to parse', {}, jsonError(text, cause as Error))
+    throw failedToParse(jsonError(text, cause as Error))
   }
   if (index.dataStream !== undefined) {
     const time = (json as Record<string, unknown> | null)?.['@timestamp']
     if (time === undefined || time === null || (Array.isArray(time) && time.length !== 1))
-      throw new SearchError(
-        400,
-        'mapper_parsing_exception',
-        'failed to parse',
-        {},
-        illegalArgument("documents must contain a single-valued timestamp field '@timestamp' of date type"),
-      )
+      throw failedToParse(illegalArgument("documents must contain a single-valued timestamp field '@timestamp' of date type"))
     if (!isCreate && options.ifSeqNo === undefined)
       throw illegalArgument('only write ops with an op_type of create are allowed in data streams')
   }

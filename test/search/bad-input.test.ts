@@ -1,4 +1,4 @@
-/** Without its limit, each of these requests takes minutes or the whole heap. */
+/** Requests that are too large or have the wrong shape. Without its limit, each large one takes minutes or the whole heap. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startServer, type Server } from './server.ts'
 
@@ -39,7 +39,8 @@ test.each([
   ['blanks before a missing end', () => `{"a":"${' '.repeat(1_000_000)}","b":[1`, 'failed to parse'],
 ])('a document with too many %s is refused', async (_, document, reason) => {
   const { body } = await server.call('POST', '/refused/_doc', document())
-  expect(body).toMatchObject({ status: 400, error: { reason: expect.stringContaining(reason) } })
+  expect(body.status).toBe(400)
+  expect(JSON.stringify(body.error)).toContain(reason)
 })
 
 test('a bulk request with too many actions writes nothing', async () => {
@@ -70,4 +71,19 @@ test('patterns are read as Java reads them, and a broken one is named', async ()
     (await server.call('POST', '/_analyze', { tokenizer: { type: 'pattern', pattern }, text: 'a-bXc' })).body
   expect((await analyze('(?i)\\-|x')).tokens).toMatchObject([{ token: 'a' }, { token: 'b' }, { token: 'c' }])
   expect(await analyze('(')).toMatchObject({ status: 400, error: { reason: 'the pattern [(] is not valid: Unterminated group' } })
+})
+
+test.each([
+  ['POST', '/*/_delete_by_query', { query: null }, '[query] must be an object, but is null'],
+  ['POST', '/_mget', { ids: 1 }, '[ids] must be a list, but is [1]'],
+  ['POST', '/_search', { aggs: { a: { range: { ranges: [null] } } } }, '[aggs.a.range.ranges.0] must be an object, but is null'],
+  ['PUT', '/_template/t', { index_patterns: ['*'], mappings: { dynamic_templates: [{}] } }, 'must have one member, but has 0'],
+  ['PUT', '/_ilm/policy/p', { policy: { phases: { hot: { actions: { rollover: null } } } } }, 'rollover] must be an object'],
+])('%s %s names a member of the wrong shape', async (method, path, body, reason) => {
+  expect((await server.call(method, path, body)).body).toMatchObject({ status: 400, error: { reason: expect.stringContaining(reason) } })
+})
+
+test('a histogram ends although its steps are beyond 2^53', async () => {
+  const { aggregations } = await search({ aggs: { a: { histogram: { field: long, interval: 1, offset: 1e18 } } } })
+  expect(aggregations.a.buckets).toMatchObject([{ doc_count: 1 }])
 })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { prettyJson } from '../../src/search/api/json-text.ts'
 import { wildcard } from '../../src/search/names.ts'
-import { luceneRegexp } from '../../src/search/query/lucene-regexp.ts'
+import { luceneRegexp, wildcardPattern } from '../../src/search/query/lucene-regexp.ts'
 
 const textOf = (units: string) => fc.string({ unit: fc.constantFrom(...units), maxLength: 6 })
 const many = { numRuns: 3_000 }
@@ -34,4 +34,18 @@ test('indenting changes no value', () => {
   fc.assert(
     fc.property(fc.json(), (text) => void expect(JSON.stringify(JSON.parse(prettyJson(text)))).toBe(JSON.stringify(JSON.parse(text)))),
   )
+})
+
+test('an interval matches the numbers between its bounds', () => {
+  const same = (from: string, to: string, term: string): void => {
+    const isBetween = (Number(term) - Number(from)) * (Number(term) - Number(to)) <= 0
+    expect(luceneRegexp(`<${from}-${to}>`).test(term)).toBe(isBetween && (from.length !== to.length || term.length === to.length))
+  }
+  const digits = textOf('0159').filter((text) => text !== '')
+  fc.assert(fc.property(digits, digits, digits, same), { numRuns: 500 })
+})
+
+test('? is one character, also beyond the basic plane, and a class ignores the case if asked', () => {
+  expect([wildcardPattern('a?b').test('a😀b'), wildcardPattern('a??b').test('a😀b')]).toEqual([true, false])
+  expect(luceneRegexp('[ef]rror', { isInsensitive: true }).test('Error')).toBe(true)
 })

@@ -230,7 +230,9 @@ test('an index opens after its limit of fields was lowered, and takes no further
   await server.call('PUT', '/logs/_settings', { 'mapping.total_fields.limit': 1 })
   await restart()
   expect(await total()).toBe(5)
-  expect((await server.call('POST', '/logs/_doc', { more: 1 })).body.error.reason).toBe('Limit of total fields [1] has been exceeded')
+  expect((await server.call('POST', '/logs/_doc', { more: 1 })).body.error.caused_by.reason).toContain(
+    'Limit of total fields [1] has been exceeded',
+  )
 })
 
 test('a closed index takes other analyzers, and keeps those that its fields need', async () => {
@@ -244,4 +246,13 @@ test('a closed index takes other analyzers, and keeps those that its fields need
   expect(await total({ match: { text: 'lines' } })).toBe(5)
   await restart()
   expect(await total({ match: { text: 'lines' } })).toBe(5)
+})
+
+test('numbers beyond 2^53 in aliases and templates are stored with all their digits', async () => {
+  const aliases = '{"own": {"filter": {"term": {"n": 9007199254740993}}}}'
+  expect((await server.call('PUT', '/_template/all', `{"index_patterns": ["logs"], "aliases": ${aliases}}`)).status).toBe(200)
+  await server.call('PUT', '/logs/_doc/near', '{"n": 9007199254740992}')
+  await server.call('PUT', '/logs/_doc/exact', '{"n": 9007199254740993}')
+  await restart()
+  expect((await server.call('GET', '/own/_search')).body.hits.hits).toMatchObject([{ _id: 'exact' }])
 })

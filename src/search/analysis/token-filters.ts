@@ -71,6 +71,7 @@ function ngrams(settings: Settings, edge: boolean): TokenFilter {
 function shingles(settings: Settings): TokenFilter {
   const min = Number(settings.min_shingle_size ?? 2)
   const max = Number(settings.max_shingle_size ?? 2)
+  if (!(min >= 2)) throw illegalArgument('Min shingle size must be >= 2')
   const unigrams = String(settings.output_unigrams ?? true) === 'true'
   const separator = String(settings.token_separator ?? ' ')
   const fills = settings.fill === true

@@ -2,6 +2,7 @@
 import { illegalArgument, parsingError, SearchError } from './errors.ts'
 import { listOf } from '../names.ts'
 import { parseBody } from './body.ts'
+import type { Shape } from './shape.ts'
 
 export class ApiRequest {
   readonly method: string
@@ -53,7 +54,7 @@ export class ApiRequest {
     return Number(value)
   }
   /** The body as an object. Undefined without a body. */
-  json(): Record<string, unknown> | undefined {
+  json(shape?: Shape): Record<string, unknown> | undefined {
     const text = this.bodyText()
     if (text.trim() === '') return undefined
     const value = parseBody(text)
@@ -65,10 +66,11 @@ export class ApiRequest {
           col: 1,
         },
       )
+    shape?.(value, '')
     return value as Record<string, unknown>
   }
-  needJson(): Record<string, unknown> {
-    const body = this.json()
+  needJson(shape?: Shape): Record<string, unknown> {
+    const body = this.json(shape)
     if (!body) throw new SearchError(400, 'parse_exception', 'request body is required')
     return body
   }

@@ -72,6 +72,8 @@ export class SearchApi {
   #bug(call: HttpCall, error: unknown): SearchError {
     const isDeep = error instanceof RangeError && /call stack/.test(error.message)
     if (isDeep) return new SearchError(400, 'illegal_argument_exception', 'the request is nested too deeply')
+    if (error instanceof RangeError && error.message === 'Invalid time value')
+      return new SearchError(400, 'illegal_argument_exception', 'a time of the request is more than 270,000 years away. Use milliseconds')
     this.#node.parts.logger.error('search request failed', { method: call.method, target: call.target, error })
     return new SearchError(500, 'exception', error instanceof Error ? error.message : String(error))
   }

@@ -32,6 +32,9 @@ const metadataFields = new Set([
   '_feature',
 ])
 
+export const failedToParse = (cause: SearchError): SearchError =>
+  new SearchError(400, 'mapper_parsing_exception', 'failed to parse', {}, cause)
+
 /** The source contains a number with more digits than a double has. */
 class InexactNumber extends Error {}
 
@@ -120,11 +123,7 @@ export class DocumentParser implements ValueParser {
   }
   parse(id: string, source: string, json: unknown): ParsedDocument {
     if (json === null || typeof json !== 'object' || Array.isArray(json))
-      throw new SearchError(
-        400,
-        'mapper_parsing_exception',
-        'failed to parse',
-        {},
+      throw failedToParse(
         new SearchError(
           400,
           'not_x_content_exception',
@@ -163,14 +162,7 @@ export class DocumentParser implements ValueParser {
 
   #object(mapper: ObjectField, json: Json, into: ParsedDocument, inherited: Dynamic): void {
     if (!mapper.isEnabled) return
-    if (this.#depth >= depthMax)
-      throw new SearchError(
-        400,
-        'mapper_parsing_exception',
-        'failed to parse',
-        {},
-        illegalArgument(`objects are more than ${depthMax} deep`),
-      )
+    if (this.#depth >= depthMax) throw failedToParse(illegalArgument(`objects are more than ${depthMax} deep`))
     const depth = ++this.#depth
     const dynamic = mapper.dynamic ?? inherited
     for (const key in json)
@@ -197,13 +189,7 @@ export class DocumentParser implements ValueParser {
   /** `{"a.b": 1}` is equivalent to `{"a": {"b": 1}}`. */
   #dotted(mapper: ObjectField, key: string, value: unknown, into: ParsedDocument, dynamic: Dynamic): void {
     if (key.startsWith('.') || key.endsWith('.') || key.includes('..'))
-      throw new SearchError(
-        400,
-        'mapper_parsing_exception',
-        'failed to parse',
-        {},
-        illegalArgument(`object field starting or ending with a [.] makes object resolution ambiguous: [${key}]`),
-      )
+      throw failedToParse(illegalArgument(`object field starting or ending with a [.] makes object resolution ambiguous: [${key}]`))
     const dot = key.indexOf('.')
     this.#object(mapper, { [key.slice(0, dot)]: { [key.slice(dot + 1)]: value } }, into, dynamic)
   }
@@ -256,8 +242,7 @@ export class DocumentParser implements ValueParser {
         `mapping set to strict, dynamic introduction of [${key}] within [${mapper.path || '_doc'}] is not allowed`,
       )
     if (dynamic !== 'true' || value === null) return
-    if (key.trim() === '')
-      throw new SearchError(400, 'mapper_parsing_exception', 'failed to parse', {}, illegalArgument('field name cannot be an empty string'))
+    if (key.trim() === '') throw failedToParse(illegalArgument('field name cannot be an empty string'))
     if (Array.isArray(value)) {
       const first = value.flat(Infinity).find((item) => item !== null)
       if (first !== undefined) this.#unknown(mapper, key, first, into, dynamic)
@@ -298,7 +283,11 @@ export class DocumentParser implements ValueParser {
       at = (object.properties ??= byName()) as Json
     }
     if (at[key] !== undefined) return
-    this.#mapping.checkRoom(++this.#addedCount)
+    const { fieldCount, fieldsMax } = this.#mapping
+    if (fieldCount + ++this.#addedCount > fieldsMax)
+      throw failedToParse(
+        illegalArgument(`Limit of total fields [${fieldsMax}] has been exceeded while adding new fields [${this.#addedCount}]`),
+      )
     at[key] = definition
   }
 

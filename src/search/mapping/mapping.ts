@@ -6,6 +6,7 @@ import { isPattern, wildcard } from '../names.ts'
 import { fieldTypes, isDate } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { userPattern, watched } from '../analysis/user-pattern.ts'
+import { jsonText } from '../api/json-text.ts'
 
 type Json = Record<string, unknown>
 
@@ -69,10 +70,8 @@ export class Mapping {
     const whole = userPattern(`^(?:${pattern})$`, '')
     return watched(this.#analyzers.watchdog, pattern, (text: string) => whole.test(text))(name)
   }
-  /** Throws if the index has no room for so many more fields. */
-  checkRoom(addedCount: number): void {
-    const { totalFields } = this.#limits()
-    if (this.fieldCount + addedCount > totalFields) throw illegalArgument(`Limit of total fields [${totalFields}] has been exceeded`)
+  get fieldsMax(): number {
+    return this.#limits().totalFields
   }
   get hasNested(): boolean {
     return this.#nestedCount > 0
@@ -178,7 +177,7 @@ export class Mapping {
   }
   #checkLimits(): void {
     const limits = this.#limits()
-    this.checkRoom(0)
+    if (this.fieldCount > limits.totalFields) throw illegalArgument(`Limit of total fields [${limits.totalFields}] has been exceeded`)
     if (this.#nestedCount > limits.nestedFields) throw illegalArgument(`Limit of nested fields [${limits.nestedFields}] has been exceeded`)
   }
 
@@ -190,7 +189,7 @@ export class Mapping {
       if (definition === null || typeof definition !== 'object' || Array.isArray(definition))
         throw mappingError(`Expected map for property [fields] on field [${name}] but got a class java.lang.String`)
       this.#mergeAt(parent, name, definition as Json, isCreation)
-      this.checkRoom(0)
+      this.#checkLimits()
     }
   }
   /** A dotted name creates the enclosing objects. */
@@ -268,7 +267,7 @@ export class Mapping {
       throw illegalArgument(`mapper [${old.path}] cannot be changed from type [${old.type}] to [${changed.type}]`)
     const changeable = fieldTypes[old.type].changeable ?? []
     const conflicts = Object.keys(fieldTypes[old.type].defaults).filter(
-      (key) => !changeable.includes(key) && JSON.stringify(old.params[key]) !== JSON.stringify(changed.params[key]),
+      (key) => !changeable.includes(key) && jsonText(old.params[key]) !== jsonText(changed.params[key]),
     )
     if (conflicts.length > 0)
       throw illegalArgument(
@@ -353,6 +352,7 @@ export class Mapping {
       field.fields.set(suffix, sub)
     }
     const max = Number(field.params.max_shingle_size)
+    if (!(max >= 2 && max <= 4)) throw mappingError(`[max_shingle_size] must be at least [2] and at most [4], got [${max}]`)
     for (let size = 2; size <= max; size++)
       make(`_${size}gram`, [{ type: 'shingle', min_shingle_size: size, max_shingle_size: size, output_unigrams: false }])
     make('_index_prefix', [
@@ -400,7 +400,7 @@ export function fieldJson(field: Field): Json {
   const params: Json = {}
   for (const key of Object.keys(field.params).sort()) {
     const value = field.params[key]
-    if (key === 'isHidden' || value === undefined || JSON.stringify(value) === JSON.stringify(defaults[key])) continue
+    if (key === 'isHidden' || value === undefined || jsonText(value) === jsonText(defaults[key])) continue
     // A search analyzer that equals the analyzer is not shown.
     params[key] = value
   }

@@ -63,11 +63,13 @@ export function parseSimpleQueryString(parameters: SimpleQueryStringParameters, 
 function bitsOf(flags: string | number | undefined): number {
   if (typeof flags === 'number') return flags
   if (flags === undefined || flags === '') return flagBits.ALL
-  return flags.split('|').reduce((bits, name) => {
-    const bit = (flagBits as Record<string, number>)[name.toUpperCase()]
-    if (bit === undefined) throw new SimpleFlagsError(`Unknown simple_query_string flag [${name}]`)
-    return bits | bit
-  }, 0)
+  return String(flags)
+    .split('|')
+    .reduce((bits, name) => {
+      const bit = (flagBits as Record<string, number>)[name.toUpperCase()]
+      if (bit === undefined) throw new SimpleFlagsError(`Unknown simple_query_string flag [${name}]`)
+      return bits | bit
+    }, 0)
 }
 
 type Occur = 'must' | 'should'

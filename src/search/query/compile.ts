@@ -16,6 +16,7 @@ import { queryStringQueries } from './query-string.ts'
 import { rangeQueries } from './range-query.ts'
 import { termQueries } from './term-queries.ts'
 import { parseBody } from '../api/body.ts'
+import { queryShape } from '../api/body-shapes.ts'
 
 type Compiler = (body: unknown, context: QueryContext) => Query
 
@@ -64,6 +65,7 @@ export function compileQuery(json: unknown, context: QueryContext): Query {
       new SearchError(400, 'named_object_not_found_exception', `[${line}:${col}] unknown field [${kind}]`),
     )
   }
+  queryShape(json, '')
   if (!context.allowsExpensive) refuseExpensive(kind, body, context)
   const query = compiler(body, context)
   const name = body !== null && typeof body === 'object' ? nameIn(body as Json) : undefined

@@ -73,9 +73,9 @@ class Reader {
       else if (this.#take('*')) item = this.#make.star(item)
       else if (this.#take('+')) item = this.#make.pair(item, this.#make.star(item))
       else if (this.#take('{')) {
-        const min = this.#number()
+        const min = Number(this.#digits())
         let max = min
-        if (this.#take(',')) max = this.#peek('}') ? Infinity : this.#number()
+        if (this.#take(',')) max = this.#peek('}') ? Infinity : Number(this.#digits())
         this.#need('}')
         if (min > 1000 || (max !== Infinity && max > 1000)) throw tooComplex(this.#points.join(''))
         const one = item
@@ -87,11 +87,11 @@ class Reader {
       } else return item
     }
   }
-  #number(): number {
+  #digits(): string {
     let digits = ''
     while (/^\d$/.test(this.#points[this.#at] ?? '')) digits += this.#points[this.#at++]
     if (digits === '') throw illegalArgument(`integer expected at position ${this.#at}`)
-    return Number(digits)
+    return digits
   }
   #complement(): Expression {
     return this.#has('COMPLEMENT') && this.#take('~') ? this.#make.not(this.#complement()) : this.#class()
@@ -99,12 +99,12 @@ class Reader {
   #class(): Expression {
     if (!this.#take('[')) return this.#simple()
     const isNegated = this.#take('^')
-    const ranges: [number, number][] = []
+    const ranges: Ranges[number][] = []
     while (!this.#peek(']')) {
       if (this.#at >= this.#points.length) throw illegalArgument(`expected ']' at position ${this.#at}`)
       const from = this.#point()
       const to = this.#take('-') ? (this.#peek(']') ? from : this.#point()) : from
-      ranges.push([from, to])
+      ranges.push(...(from === to ? this.#literal(String.fromCodePoint(from)).ranges : [[from, to] as const]))
       if (this.#points[this.#at - 1] === '-' && this.#peek(']')) ranges.push([45, 45])
     }
     this.#need(']')
@@ -143,16 +143,28 @@ class Reader {
     if (this.#at >= this.#points.length) throw illegalArgument('unexpected end-of-string')
     return this.#literal(this.#points[this.#at++])
   }
-  /** `<1-100>`: an integer in that range. */
+  /** `<1-100>`: an integer in that range. Bounds of one length ask for that length; otherwise any zeros may lead. */
   #interval(): Expression {
     this.#need('<')
-    const from = this.#number()
+    const first = this.#digits()
     this.#need('-')
-    const to = this.#number()
+    const second = this.#digits()
     this.#need('>')
-    if (to - from > 1000) throw tooComplex(this.#points.join(''))
-    const texts = Array.from({ length: to - from + 1 }, (_, index) => String(from + index))
-    return this.#make.or(texts.map((text) => this.#make.sequence([...text].map((digit) => this.#literal(digit)))))
+    const [from, to] = [Number(first), Number(second)].sort((a, b) => a - b)
+    if (to >= 2 ** 31) throw illegalArgument(`interval syntax error at position ${this.#at - 1}`)
+    if (first.length === second.length) return this.#between(from, to, first.length)
+    const byLength = Array.from(String(to), (_, index) => this.#between(from, to, index + 1))
+    return this.#make.pair(this.#make.star(this.#literal('0')), this.#make.or(byLength))
+  }
+  /** The numbers in a range that can be written with exactly `length` digits. */
+  #between(from: number, to: number, length: number): Expression {
+    const make = this.#make
+    if (to < 0 || from >= 10 ** length) return make.nothing
+    if (from <= 0 && to >= 10 ** length - 1) return make.sequence(Array.from({ length }, () => make.setOf(classes.d)))
+    if (length > 10) return make.pair(this.#literal('0'), this.#between(from, to, length - 1))
+    const unit = 10 ** (length - 1)
+    const after = (digit: number): Expression => this.#between(from - digit * unit, to - digit * unit, length - 1)
+    return make.or(Array.from('0123456789', (character, digit) => make.pair(this.#literal(character), after(digit))))
   }
 }
 const tooComplex = (text: string): Error => illegalArgument(`Determinizing [${text}] would require more than ${statesMax} states.`)
@@ -216,7 +228,7 @@ export function wildcardPattern(text: string, isInsensitive = false): TermPatter
       while (at < term.length) {
         const current = items[item]
         if (current && (current.kind === 'one' || (current.kind === 'is' && current.text === term[at]))) {
-          at++
+          at += current.kind === 'one' && term.codePointAt(at)! > 0xffff ? 2 : 1
           item++
         } else if (current?.kind === 'any') {
           starItem = item++

@@ -90,8 +90,10 @@ function highlightField(context: QueryContext, field: Field, words: readonly Hig
     const marks = marksOf(tokens, words)
     if (marks.length === 0) continue
     const passages = count === 0 || field.storage !== 'text' ? [{ start: 0, end: text.length }] : passagesOf(text, marks, size)
+    let next = 0
     for (const { start, end } of passages) {
-      const own = marks.filter((mark) => mark.start >= start && mark.end <= end)
+      const own: Mark[] = []
+      for (; marks[next]?.end <= end; next++) if (marks[next].start >= start) own.push(marks[next])
       if (own.length === 0) continue
       let marked = ''
       let at = start
@@ -154,15 +156,22 @@ function phraseFrom(tokens: readonly Token[], at: number, parts: readonly Highli
   return left.length === 0 ? found : []
 }
 
-/** Splits a text into sentences, and sentences that are longer than `size` at a blank. */
+/** A passage begins with a sentence that has a match, and takes the next ones that fit into `size`. Longer ones are split at a blank. */
 function passagesOf(text: string, marks: readonly Mark[], size: number): Mark[] {
   const passages: Mark[] = []
-  for (const match of text.matchAll(/[^.!?\n]*(?:[.!?](?!\s|$)[^.!?\n]*)*(?:[.!?]+\s*|\n+|$)/g)) {
-    if (match[0] === '') continue
-    const end = match.index + match[0].length
-    let start = match.index
+  const ends = [...Array.from(text.matchAll(/[.!?]\s+|\n+/g), (match) => match.index + match[0].length), text.length]
+  let next = 0
+  const markIn = (start: number, end: number): Mark | undefined => {
+    while (marks[next]?.start < start) next++
+    return marks[next]?.end <= end ? marks[next] : undefined
+  }
+  for (let sentence = 0; sentence < ends.length; sentence++) {
+    let start = ends[sentence - 1] ?? 0
+    if (!markIn(start, ends[sentence])) continue
+    while (ends[sentence + 1] - start <= size) sentence++
+    const end = ends[sentence]
     while (end - start > size) {
-      const inside = marks.find((mark) => mark.start >= start && mark.end <= end)
+      const inside = markIn(start, end)
       if (!inside) break
       // The fragment begins with the first match, so that it certainly contains it.
       const from = inside.start - start > size ? inside.start : start

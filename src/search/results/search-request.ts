@@ -7,6 +7,7 @@ import { fieldRequests, type FieldRequest } from './shown-fields.ts'
 import { sortOrders, sortText, type SortOrder } from './sort.ts'
 import { requestedSource, sourceFilterOf, wholeSource, type SourceFilter } from './source-filter.ts'
 import { listOf } from '../names.ts'
+import { searchShape } from '../api/body-shapes.ts'
 
 export interface SearchRequest {
   readonly text: string
@@ -96,6 +97,7 @@ const trackTotalOf = (value: unknown): number | undefined => {
 
 /** `request` is missing for the searches of `_msearch`. */
 export function searchRequest(body: Json, text: string, request?: ApiRequest): SearchRequest {
+  searchShape(body, '')
   for (const key of Object.keys(body))
     if (!known.has(key)) {
       const { key: at, value } = placeOfKey(text, key)

@@ -8,6 +8,7 @@ import { illegalArgument, invalidRequest, notFound, SearchError } from '../error
 import { checkFields } from '../known-fields.ts'
 import type { ApiRequest } from '../request.ts'
 import { type Answer, route, type Route } from '../router.ts'
+import { aliasActionsShape } from '../body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 const aliasFields = ['filter', 'routing', 'index_routing', 'search_routing', 'is_write_index', 'is_hidden']
@@ -58,7 +59,7 @@ const actionFields = [...aliasFields, 'index', 'indices', 'alias', 'aliases', 'm
 
 /** Applies several changes together or, if one fails, none. */
 function update(node: SearchNode, request: ApiRequest): Answer {
-  const actions = (request.needJson()['actions'] ?? []) as Record<string, Record<string, unknown>>[]
+  const actions = (request.needJson(aliasActionsShape)['actions'] ?? []) as Record<string, Record<string, unknown>>[]
   if (actions.length === 0) throw illegalArgument('No action specified')
   const before = new Map([...node.indices.byName.values()].map((index) => [index, new Map(index.aliases)]))
   // An alias may take the name of an index that the same request deletes, before or after.

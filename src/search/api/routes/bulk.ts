@@ -14,7 +14,7 @@ import { route, type Answer, type Route } from '../router.ts'
 import { BulkItems } from './bulk-items.ts'
 import { refreshAfterWrite, writtenBody } from './documents.ts'
 import { bulkActionsMax, checkJsonSize } from '../limits.ts'
-import { parseBody } from '../body.ts'
+import { jsonError, parseBody } from '../body.ts'
 
 interface Action {
   readonly kind: string
@@ -56,8 +56,9 @@ function actionOf(line: string, number: number, request: ApiRequest): Action | u
   let json: unknown
   try {
     json = JSON.parse(line)
-  } catch {
-    throw malformed('START_OBJECT', 'a broken line')
+  } catch (cause) {
+    const { type, message } = jsonError(line, cause as Error)
+    throw new SearchError(400, type, `Malformed action/metadata line [${number}]: ${message}`)
   }
   if (json === null || typeof json !== 'object' || Array.isArray(json)) throw malformed('START_OBJECT', tokenOf(json))
   const [entry] = Object.entries(json)

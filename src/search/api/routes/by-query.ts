@@ -12,6 +12,7 @@ import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { refreshAfterWrite } from './documents.ts'
 import { queryOfParams, targetsFor } from './search.ts'
+import { byQueryShape } from '../body-shapes.ts'
 
 interface Found {
   readonly index: Index
@@ -94,7 +95,7 @@ const batchSize = (request: ApiRequest): number => request.int('scroll_size') ??
 function byQuery(kind: 'delete' | 'update') {
   return (node: SearchNode, request: ApiRequest): Answer => {
     const started = node.clock.monotonic()
-    const body = request.json() ?? {}
+    const body = request.json(byQueryShape) ?? {}
     const query = queryOfParams(request) ?? body.query
     if (kind === 'delete' && query === undefined) throw invalidRequest('query is missing')
     if (body.script !== undefined) throw illegalArgument('[script] needs scripts, which this server does not run')

@@ -10,6 +10,7 @@ import { SearchError } from '../errors.ts'
 import { checkFields } from '../known-fields.ts'
 import type { ApiRequest } from '../request.ts'
 import { type Answer, route, type Route } from '../router.ts'
+import { indexShape } from '../body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 
@@ -65,7 +66,7 @@ function stats(node: SearchNode, request: ApiRequest): Answer {
 }
 
 function rollOver(node: SearchNode, request: ApiRequest): Answer {
-  const body = request.json() ?? {}
+  const body = request.json(indexShape) ?? {}
   checkFields(request, body, 'rollover', ['conditions', 'settings', 'mappings', 'aliases'])
   const rollover = rolloverOf(node, request.text('index')!, request.text('new_index'))
   node.indices.checkNew(rollover.newIndex)

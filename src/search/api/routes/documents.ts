@@ -17,6 +17,7 @@ import { writtenShards } from '../shards.ts'
 import { listOf } from '../../names.ts'
 import { shardOf } from '../../shard-number.ts'
 import { parseBody } from '../body.ts'
+import { mgetShape } from '../body-shapes.ts'
 
 const writeParams =
   'wait_for_active_shards refresh routing timeout version version_type if_seq_no if_primary_term op_type pipeline require_alias include_type_name'
@@ -193,7 +194,7 @@ function getSource(node: SearchNode, request: ApiRequest): Answer {
 }
 
 function mget(node: SearchNode, request: ApiRequest): Answer {
-  const body = request.needJson()
+  const body = request.needJson(mgetShape)
   const unknown = Object.keys(body).find((key) => key !== 'docs' && key !== 'ids')
   if (unknown !== undefined) throw parsingError(`unknown key [${unknown}] for a START_ARRAY, expected [docs] or [ids]`)
   const general = readingOf(request)

@@ -11,11 +11,12 @@ import { placeOfKey } from '../json-position.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { allShards } from '../shards.ts'
+import { indexShape } from '../body-shapes.ts'
 
 const createdKeys = new Set(['settings', 'mappings', 'aliases'])
 
 function create(node: SearchNode, request: ApiRequest): Answer {
-  const body = request.json() ?? {}
+  const body = request.json(indexShape) ?? {}
   const unknown = Object.keys(body).find((key) => !createdKeys.has(key))
   if (unknown !== undefined) throw parsingError(`unknown key [${unknown}] for create index`, placeOfKey(request.bodyText(), unknown).key)
   const index = node.indices.create(request.text('index')!, body as IndexDefinition)

@@ -12,13 +12,14 @@ import { illegalArgument, indexNotFound, invalidRequest } from '../errors.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { settingsBody, shownSettings } from './indices.ts'
+import { mappingShape } from '../body-shapes.ts'
 
 function getMapping(node: SearchNode, request: ApiRequest): Answer {
   const indices = node.indices.resolve(request.text('index'), expansionOf(request, { closed: true }))
   return { body: Object.fromEntries(indices.map((index) => [index.name, { mappings: index.mapping.toJson() }])) }
 }
 function putMapping(node: SearchNode, request: ApiRequest): Answer {
-  const body = request.needJson()
+  const body = request.needJson(mappingShape)
   const indices = node.indices.resolve(request.text('index'), expansionOf(request, { allowNoIndices: false, closed: true }))
   for (const index of indices) index.mapping.merge(unwrapped(body))
   return { body: { acknowledged: true } }

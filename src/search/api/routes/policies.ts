@@ -6,12 +6,13 @@ import type { SearchNode } from '../../node.ts'
 import { illegalArgument, notFound } from '../errors.ts'
 import type { ApiRequest } from '../request.ts'
 import { type Answer, route, type Route } from '../router.ts'
+import { policyShape } from '../body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 const phaseNames = ['hot', 'warm', 'cold', 'frozen', 'delete']
 
 function put(node: SearchNode, request: ApiRequest): Answer {
-  const policy = request.needJson()['policy'] as Record<string, unknown> | undefined
+  const policy = request.needJson(policyShape)['policy'] as Record<string, unknown> | undefined
   if (policy === undefined) throw illegalArgument('Required [policy]')
   const name = request.text('name')!
   for (const phase of Object.keys((policy['phases'] ?? {}) as object))

@@ -13,6 +13,7 @@ import { illegalArgument, notFound, SearchError } from '../errors.ts'
 import { checkFields } from '../known-fields.ts'
 import type { ApiRequest } from '../request.ts'
 import { type Answer, route, type Route } from '../router.ts'
+import { indexShape, templateShape } from '../body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 const missing = (name: string) => new SearchError(404, 'index_template_missing_exception', `index_template [${name}] missing`)
@@ -64,7 +65,7 @@ function readIndexTemplate(request: ApiRequest, body: Record<string, unknown>): 
 
 function putIndexTemplate(node: SearchNode, request: ApiRequest): Answer {
   const name = request.text('name')!
-  const template = readIndexTemplate(request, request.needJson())
+  const template = readIndexTemplate(request, request.needJson(templateShape))
   checkName(name, 'index_template')
   if (request.flag('create') && node.templates.composable.has(name)) throw illegalArgument(`index template [${name}] already exists`)
   node.templates.check(name, template)
@@ -133,7 +134,7 @@ function deleteIndexTemplates(node: SearchNode, request: ApiRequest): Answer {
 /** The definition of a new index of this name. The body may contain a template that is not stored. */
 function simulateIndex(node: SearchNode, request: ApiRequest): Answer {
   const index = request.text('name')!
-  const body = request.json()
+  const body = request.json(templateShape)
   const given = body && readIndexTemplate(request, body)
   const found = node.templates.matching(index)
   const template = given ?? found?.template
@@ -144,7 +145,7 @@ function simulateIndex(node: SearchNode, request: ApiRequest): Answer {
 /** The content of a stored template, or of the one in the body, together with its components. */
 function simulateTemplate(node: SearchNode, request: ApiRequest): Answer {
   const name = request.text('name')
-  const body = request.json()
+  const body = request.json(templateShape)
   if (body) return simulated(node, name, readIndexTemplate(request, body))
   const template = name === undefined ? undefined : node.templates.composable.get(name)
   if (template === undefined)
@@ -168,7 +169,7 @@ function simulated(node: SearchNode, name: string | undefined, template: IndexTe
 
 function putComponent(node: SearchNode, request: ApiRequest): Answer {
   const name = request.text('name')!
-  const body = request.needJson()
+  const body = request.needJson(templateShape)
   checkFields(request, body, 'component_template', ['template', 'version', '_meta', 'allow_auto_create', 'deprecated'])
   checkName(name, 'component_template')
   if (body['template'] === undefined) throw illegalArgument('Required [template]')
@@ -205,7 +206,7 @@ function deleteComponents(node: SearchNode, request: ApiRequest): Answer {
 
 function putLegacy(node: SearchNode, request: ApiRequest): Answer {
   const name = request.text('name')!
-  const { index_patterns, template, order, version, ...body } = request.needJson()
+  const { index_patterns, template, order, version, ...body } = request.needJson(indexShape)
   const patterns = [index_patterns ?? template ?? []].flat().map(String)
   const unknown = Object.keys(body).find((key) => !['settings', 'mappings', 'aliases'].includes(key))
   if (unknown !== undefined) throw new SearchError(400, 'parse_exception', `unknown key [${unknown}] in the template `)
