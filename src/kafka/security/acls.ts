@@ -22,6 +22,8 @@ export class Acls {
   readonly #literal = new Map<ResourceType, Map<string, readonly Acl[]>>()
   readonly #prefixed = new Map<ResourceType, Map<string, readonly Acl[]>>()
   readonly #allowedWithoutAcl: boolean
+  /** Without this limit, a request with a name of 32 KB would cost as many lookups of long texts. */
+  #prefixLengthMax = 0
 
   constructor({ allowedWithoutAcl }: { allowedWithoutAcl: boolean }) {
     this.#allowedWithoutAcl = allowedWithoutAcl
@@ -30,6 +32,7 @@ export class Acls {
   /** Replaces the ACLs of a resource. */
   set({ type, pattern, name }: AclResource, acls: readonly Acl[] | 'unreadable'): void {
     const table = pattern === 'LITERAL' ? this.#literal : this.#prefixed
+    if (pattern !== 'LITERAL') this.#prefixLengthMax = Math.max(this.#prefixLengthMax, name.length)
     let resources = table.get(type)
     if (!resources) table.set(type, (resources = new Map()))
     if (acls === 'unreadable') resources.set(name, unreadable)
@@ -81,7 +84,7 @@ export class Acls {
     const all = name === everything ? undefined : literal?.get(everything)
     if (all) found.push(all)
     const prefixed = this.#prefixed.get(type)
-    for (let length = 1; prefixed && prefixed.size > 0 && length <= name.length; length++) {
+    for (let length = 1; prefixed && prefixed.size > 0 && length <= Math.min(name.length, this.#prefixLengthMax); length++) {
       const acls = prefixed.get(name.slice(0, length))
       if (acls) found.push(acls)
     }

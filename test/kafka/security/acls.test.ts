@@ -53,6 +53,13 @@ test('an ACL allows what it names and implies; one that denies always wins', () 
   acls.set({ type: 'TOPIC', pattern: 'LITERAL', name: 'orders' }, 'unreadable')
   expect([may('alice', 'READ'), may('bob', 'READ')]).toEqual([false, false])
 })
+test('a request with many long names is checked against prefixes at once', () => {
+  const acls = new Acls({ allowedWithoutAcl: false })
+  acls.set({ type: 'GROUP', pattern: 'PREFIXED', name: '7-' }, [acl('alice', 'READ')])
+  const names = Array.from({ length: 1_000 }, (_, index) => `${index}-`.padEnd(32_000, 'x'))
+  expect(names.filter((name) => acls.allows(client('alice'), 'READ', 'GROUP', name))).toEqual([names[7]])
+})
+
 test('a resource without ACLs is open only if the settings say so', () => {
   const open = new Acls({ allowedWithoutAcl: true })
   open.set({ type: 'TOPIC', pattern: 'LITERAL', name: 't' }, [acl('alice', 'READ')])
