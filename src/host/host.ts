@@ -138,7 +138,7 @@ export interface ListenerSocket {
   readonly host: string
   /** The port that was bound, also when `listen` was called with port 0. */
   readonly port: number
-  /** Stops accepting connections. Open ones stay. */
+  /** Frees the port at once. Open connections stay, and the promise may wait for their end. */
   close(): Promise<void>
   /** Uses other keys and certificates for later connections. Only for a listener with TLS. */
   renewTls?(options: TlsOptions): void

@@ -3,7 +3,7 @@ import type { TlsOptions } from '../host/host.ts'
 import type { SaslClient } from './sasl.ts'
 
 export interface ClientSecurity {
-  /** Undefined for clear text. */
+  /** Undefined for clear text. Read it for each connection: a broker replaces it with its certificates. */
   readonly tls: TlsOptions | undefined
   /** Begins a login. Undefined if the server does not ask for one. */
   readonly login: (() => SaslClient) | undefined

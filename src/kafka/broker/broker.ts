@@ -208,8 +208,8 @@ async function startRooms(
     memoryMax: Math.max(2 * values['socket.request.max.bytes'], requestMemoryMin),
   })
   const endpoints = new OwnEndpoints(host, { settings, listeners })
+  undo.push(() => endpoints.stop().then(() => listeners.stop(0)))
   await endpoints.open()
-  undo.push(() => listeners.stop(0))
 
   const metadata = new MetadataCache()
   const quotaOf = (
@@ -326,7 +326,6 @@ async function startRooms(
   await registrar.start()
   undo.push(() => registrar.stop())
   endpoints.follow(() => registrar!.update())
-  undo.push(() => endpoints.stop())
   await controller.start()
   undo.push(() => controller.stop())
   await knowsTopics(host, { controller, metadata })

@@ -103,7 +103,7 @@ export class Listeners {
     const leaving = this.#open.filter((open) => !addresses.some((address) => isSame(open, address)))
     // A port cannot be bound twice: close the old listener first when only its address changes.
     const inTheWay = leaving.filter(({ socket }) => added.some(({ port }) => port === socket.port))
-    await Promise.all(inTheWay.map(({ socket }) => socket.close()))
+    for (const { socket } of inTheWay) void socket.close()
     let fresh: OpenListener[]
     try {
       fresh = await this.#listenOn(added)
@@ -112,7 +112,7 @@ export class Listeners {
       this.#open = [...this.#open.filter((open) => !inTheWay.includes(open)), ...again]
       throw error
     }
-    await Promise.all(leaving.filter((open) => !inTheWay.includes(open)).map(({ socket }) => socket.close()))
+    for (const open of leaving) if (!inTheWay.includes(open)) void open.socket.close()
     this.#open = addresses.map((address) => openFor(address) ?? fresh[added.indexOf(address)])
     for (const [connection, listener] of this.#connections)
       if (!addresses.some((address) => address.listener === listener)) connection.end()
@@ -160,6 +160,7 @@ export class Listeners {
         const options = socket.renewTls && this.#options.logins?.renewedTlsOf(address.listener, this.#tls.get(address.listener))
         if (!options) continue
         socket.renewTls!(options)
+        this.#options.logins!.renewAmongBrokers(address.listener, options)
         this.#tls.set(address.listener, options)
       } catch (error) {
         failure ??= error

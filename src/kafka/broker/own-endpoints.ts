@@ -1,8 +1,10 @@
 /** This broker's listeners and registered addresses. Changes of `listeners` and `advertised.listeners` apply without a restart. */
-import type { Host } from '../../host/host.ts'
+import type { Host, Timer } from '../../host/host.ts'
+import { followCertificates } from '../../security/certificate-renewal.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
 import { endpointsOf, type Endpoint, type Endpoints } from '../config/endpoints.ts'
 import type { Listeners, ListenerAddress } from './listeners.ts'
+import { storeFiles } from '../security/listener-tls.ts'
 
 export class OwnEndpoints {
   readonly #host: Host
@@ -12,6 +14,7 @@ export class OwnEndpoints {
   #bound: readonly ListenerAddress[] = []
   /** Changes are applied one after the other. */
   #changes: Promise<void> = Promise.resolve()
+  #followed: { readonly files: readonly string[]; readonly timer?: Timer } = { files: [] }
   #unwatch: () => void = () => {}
 
   constructor(host: Host, { settings, listeners }: { settings: BrokerSettings; listeners: Listeners }) {
@@ -41,7 +44,20 @@ export class OwnEndpoints {
   }
 
   async open(): Promise<void> {
+    // First, so that no change after the listeners have read the files is missed.
+    await this.#followStores()
     this.#bound = await this.#listeners.bind(this.#wanted.listeners)
+  }
+  /** Renews the certificates when a key store or trust store of the current settings changes on disk. */
+  async #followStores(): Promise<void> {
+    const files = storeFiles(this.#settings)
+    if (files.join() === this.#followed.files.join()) return
+    this.#followed.timer?.cancel()
+    const host = { ...this.#host, logger: this.#host.logger.named('kafka.security') }
+    this.#followed = {
+      files,
+      timer: await followCertificates(host, { of: 'clients and brokers', files }, () => this.#listeners.renewTls()),
+    }
   }
   /** Applies changes of the configuration, and calls `register` after each one to update the registration. */
   follow(register: () => Promise<void>): void {
@@ -52,6 +68,7 @@ export class OwnEndpoints {
         const log = this.#host.logger.named('kafka.broker')
         log.error('a changed certificate cannot be used; the previous one stays in force. Correct it with kafka-configs.sh', { error })
       }
+      this.#changes = this.#changes.then(() => this.#followStores())
       const next = endpointsOf(values)
       if (JSON.stringify(next) === JSON.stringify(this.#wanted)) return
       this.#changes = this.#changes.then(() => this.#change(next, register))
@@ -71,6 +88,7 @@ export class OwnEndpoints {
   async stop(): Promise<void> {
     this.#unwatch()
     await this.#changes
+    this.#followed.timer?.cancel()
   }
 }
 

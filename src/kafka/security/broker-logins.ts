@@ -35,6 +35,7 @@ export class BrokerLogins {
   readonly #host: Host
   readonly #options: BrokerLoginsOptions
   readonly #protocols = new Map<string, SecurityProtocol>()
+  #amongBrokers: { tls: TlsOptions | undefined; login: ClientSecurity['login'] } | undefined
   #secret: Buffer | undefined
   /** By listener and mechanism: the settings of a mechanism are read once. */
   readonly #modules = new Map<string, LoginModule | undefined>()
@@ -145,7 +146,7 @@ export class BrokerLogins {
     const { settings } = this.#options
     const { interBroker } = endpointsOf(settings.values)
     const tls = listenerTls(this.#host, { settings, listener: interBroker, protocol: this.protocolOf(interBroker), side: 'client' })
-    if (!this.needsLogin(interBroker)) return tls && { tls, login: undefined }
+    if (!this.needsLogin(interBroker)) return (this.#amongBrokers = tls && { tls, login: undefined })
     const mechanism = settings.ofListener(interBroker)['sasl.mechanism.inter.broker.protocol']
     const module = this.#moduleOf(interBroker, mechanism)
     if (!module) throw this.#missing(interBroker, mechanism)
@@ -154,14 +155,20 @@ export class BrokerLogins {
       textOf: (key) => settings.mechanismText(interBroker, mechanism, key),
       host: this.#host,
     })
-    return { tls, login }
+    return (this.#amongBrokers = { tls, login })
+  }
+  /** Lets later connections to other brokers use the new certificates, if they are those of the brokers' own listener. */
+  renewAmongBrokers(listener: string, { key, chain, trusted }: TlsOptions): void {
+    const security = this.#amongBrokers
+    if (security?.tls && listener === endpointsOf(this.#options.settings.values).interBroker)
+      security.tls = { ...security.tls, key, chain, trusted }
   }
 
   #warnOfEnd(listener: string, tls: TlsOptions): void {
     const near = nearEndOf(tls, this.#host.clock.now())
     if (!near) return
     const log = this.#host.logger.named('kafka.security')
-    const facts = { listener, end: near.end, todo: 'replace the file of ssl.keystore.location, and set its path again' }
+    const facts = { listener, end: near.end, todo: 'replace the file of ssl.keystore.location' }
     if (near.hasExpired) log.error('the certificate of a listener has expired: clients refuse it', facts)
     else log.warn('the certificate of a listener ends soon', facts)
   }

@@ -2,7 +2,7 @@
 import type { Host, TlsOptions } from '../../host/host.ts'
 import { tlsFrom } from '../client/tls-settings.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
-import type { SecurityProtocol } from '../config/endpoints.ts'
+import { endpointsOf, protocolOf, type SecurityProtocol } from '../config/endpoints.ts'
 
 /** Undefined for a listener without TLS. Throws a LoginSettingError for settings that cannot be used. */
 export function listenerTls(
@@ -21,4 +21,11 @@ export function listenerTls(
     textOf: (key) => settings.listenerText(listener, key, { onlyOwn: key === 'ssl.client.auth' && protocol === 'SASL_SSL' }),
     readFile: (path) => disk.readFileSync(path),
   })
+}
+
+/** The key stores and trust stores of all listeners with TLS. */
+export function storeFiles(settings: BrokerSettings): string[] {
+  const secure = endpointsOf(settings.values).listeners.filter(({ listener }) => protocolOf(settings.values, listener).endsWith('SSL'))
+  const keys = ['ssl.keystore.location', 'ssl.truststore.location']
+  return [...new Set(secure.flatMap(({ listener }) => keys.flatMap((key) => settings.listenerText(listener, key) || [])))]
 }

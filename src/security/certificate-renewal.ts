@@ -1,12 +1,12 @@
-/** `client.certReload` and `sslQuorumReloadCertFiles`: a certificate whose file was replaced is used without a restart. */
-import type { Host, Timer } from '../../host/host.ts'
+/** A certificate whose file was replaced is used without a restart. */
+import type { Host, Timer } from '../host/host.ts'
 
 const everyMs = 1_000
 
 /** Calls `renew` after each change of the files. If it throws, the previous certificate stays in use until the next change. */
 export async function followCertificates(
   { disk, timers, logger }: Pick<Host, 'disk' | 'timers' | 'logger'>,
-  { of, files }: { readonly of: 'clients' | 'members'; readonly files: readonly string[] },
+  { of, files }: { readonly of: string; readonly files: readonly string[] },
   renew: () => void,
 ): Promise<Timer> {
   const state = async (): Promise<string> => {
