@@ -66,7 +66,8 @@ export function secureServer(
     socket.once('close', () => clearTimeout(timer))
   })
   server.on('tlsClientError', (error, socket) => {
-    refused(addressOf(socket), error)
+    // A closed socket has no address. The plain one below it remembers the address that it was asked for.
+    refused(addressOf((socket as { _parent?: Socket })._parent ?? socket), error)
     socket.destroy()
   })
   return {

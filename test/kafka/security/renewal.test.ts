@@ -74,6 +74,8 @@ test('a damaged file is logged and changes nothing; a removed listener ends its 
   onTestFinished(() => ottla.stop())
   writeFileSync(settings['ssl.keystore.location'], 'half of a file')
   await expect.poll(() => lines.join('\n'), patiently).toMatch(/previous ones stay in force.*own\.pem/)
+  await expect(connected(ottla.broker.listeners[1].port, {})).rejects.toThrow('certificate')
+  await expect.poll(() => lines.join('\n'), patiently).toContain('TLS handshake failed from=127.0.0.1:')
   const socket = await connected(ottla.broker.listeners[1].port, first)
   onTestFinished(() => void socket.destroy())
   // The answer to ApiVersions shows that the broker serves the connection.
