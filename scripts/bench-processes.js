@@ -6,6 +6,9 @@ import { availableParallelism, cpus, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+// Node 20 reads these certificates before it runs a program, which can take a tenth of a second. No server here needs them.
+delete process.env['NODE_EXTRA_CA_CERTS']
+
 export const MiB = 1024 * 1024
 export const here = fileURLToPath(new URL('.', import.meta.url))
 export const onLinux = existsSync('/proc/self/stat')
