@@ -10,6 +10,9 @@ const dist = fileURLToPath(new URL('../dist/', import.meta.url))
 const start = `${dist}cli/start/`
 const common = { platform: 'node', logLevel: 'warn' }
 
+/** These globals are getters, which V8 would call at each use. */
+const globals = 'const { Buffer, process } = globalThis;'
+
 /**
  * Reads each import once. Otherwise every use in a hot function would ask a getter of the other file, which V8 cannot compile. Files do not
  * import each other in circles, and modules never change what they export. Only the bundler's own names are replaced: a function of a
@@ -33,7 +36,7 @@ function withConstants(text) {
       return `${name}$${member}`
     })
   const constants = [...names].flatMap(([name, members]) => [...members].map((member) => `const ${name}$${member} = ${name}.${member};`))
-  return [...lines.slice(0, last + 1), constants.join(' '), rest].join('\n')
+  return [...lines.slice(0, last + 1), globals, constants.join(' '), rest].join('\n')
 }
 
 /** `input` names the modules to begin with, `output` the files to write. */

@@ -4,7 +4,7 @@
  */
 import { Reader } from './reader.ts'
 import { defaultOf, type AnyField, type Decoded, type Encodable, type Fields, type Scalar } from './schema.ts'
-import { Writer } from './writer.ts'
+import { isShortAscii, Writer } from './writer.ts'
 
 /** How lengths and nulls are written. */
 export type Dialect = 'classic' | 'compact' | 'jute'
@@ -36,8 +36,10 @@ const runtime = {
   },
   writeString(w: Writer, dialect: Dialect, value: string): void {
     if (dialect === 'jute') return w.sized(value)
-    runtime.writeLength(w, dialect, true, Buffer.byteLength(value))
-    w.utf8(value)
+    const isPlain = isShortAscii(value)
+    runtime.writeLength(w, dialect, true, isPlain ? value.length : Buffer.byteLength(value))
+    if (isPlain) w.ascii(value)
+    else w.utf8(value)
   },
   writeBytes(w: Writer, dialect: Dialect, value: Uint8Array): void {
     runtime.writeLength(w, dialect, false, value.length)

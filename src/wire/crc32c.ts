@@ -5,9 +5,9 @@ import { optionalLibrary } from './optional-library.ts'
 const [t0, t1, t2, t3, t4, t5, t6, t7] = crcTables(0x82f63b78)
 
 /** The checksum without the native library. `previous` is the checksum of the bytes before these. */
-export function crc32cScript(bytes: Uint8Array, previous = 0): number {
+export function crc32cScript(bytes: Uint8Array, previous = 0, from = 0): number {
   let crc = ~previous
-  let at = 0
+  let at = from
   const end = bytes.length
   for (const whole = end - 7; at < whole; at += 8) {
     crc ^= bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)
@@ -32,7 +32,8 @@ const native = optionalLibrary<{ crc32c: Native }>('@node-rs/crc32')
 /** Below this, a call into the native library costs more than it saves. */
 const nativeMin = 256
 
-/** CRC-32C as an unsigned number. `previous` is the checksum of the bytes before these. */
-export function crc32c(bytes: Uint8Array, previous = 0): number {
-  return bytes.length >= nativeMin ? (native()?.crc32c(bytes, previous) ?? crc32cScript(bytes, previous)) : crc32cScript(bytes, previous)
+/** CRC-32C of the bytes from position `from` on, as an unsigned number. `previous` is the checksum of the bytes before these. */
+export function crc32c(bytes: Uint8Array, previous = 0, from = 0): number {
+  const library = bytes.length - from >= nativeMin ? native() : undefined
+  return library ? library.crc32c(from === 0 ? bytes : bytes.subarray(from), previous) : crc32cScript(bytes, previous, from)
 }

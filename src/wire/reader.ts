@@ -1,5 +1,6 @@
 /** Reads big-endian values from one received frame. Every length is checked before anything is allocated. */
 import { readInt64 } from './int64.ts'
+import type { KnownTexts } from './known-texts.ts'
 
 /**
  * The bytes do not match the schema: the sender is faulty, or the data is corrupt. The message names the position and what was expected.
@@ -22,6 +23,8 @@ export class Reader {
   readonly bytes: Buffer
   offset: number
   readonly end: number
+  /** For frames whose texts repeat. */
+  texts: KnownTexts | undefined
   #elementsLeft: number
 
   constructor(bytes: Uint8Array, offset = 0, end = bytes.length, elementsMax = elementsMaxDefault) {
@@ -147,7 +150,7 @@ export class Reader {
   }
   utf8(size: number): string {
     const at = this.skip(size)
-    return this.bytes.toString('utf8', at, at + size)
+    return this.texts ? this.texts.utf8(this.bytes, at, size) : this.bytes.toString('utf8', at, at + size)
   }
   /** A window on the frame. It keeps the whole frame in memory. */
   view(size: number): Buffer {

@@ -1,5 +1,5 @@
 /** Writes big-endian values into a buffer that grows. Large byte strings are added as pieces of their own without a copy. */
-import { writeInt64 } from './int64.ts'
+import { writeInt32, writeInt64 } from './int64.ts'
 
 /** Smaller byte strings are copied: that costs less than one more piece for the socket. */
 const spliceMin = 2048
@@ -9,6 +9,13 @@ const asciiMax = 48
 const copyMax = 256
 /** A new buffer is larger than this only if a single message needs it. */
 const chunkMax = 16_384
+
+/** Whether `Writer.ascii` can write the text, and is quicker than `utf8`. */
+export function isShortAscii(text: string): boolean {
+  if (text.length > asciiMax) return false
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 0x7f) return false
+  return true
+}
 
 export class Writer {
   #buffer: Buffer
@@ -142,7 +149,7 @@ export class Writer {
     this.int32(end - at - 4)
     this.#position = end
   }
-  /** Text of characters below 128, without a length. For short constants. */
+  /** Text of characters below 128, without a length. For short texts. */
   ascii(value: string): void {
     const at = this.#room(value.length)
     const b = this.#buffer
@@ -225,8 +232,7 @@ export class Writer {
   finishFrame(): Uint8Array[] {
     const size = this.size
     const pieces = this.finish()
-    const head = pieces[0]
-    new DataView(head.buffer, head.byteOffset, 4).setInt32(0, size - 4)
+    writeInt32(pieces[0], 0, size - 4)
     return pieces
   }
   /** Returns everything written as one window on this writer's memory, which it does not overwrite. The writer can be used again. */

@@ -228,9 +228,10 @@ export class ClientConnection {
   }
   /** Reads no further request for this long. Responses are sent. */
   #mute(ms: number): void {
+    if (ms <= 0 || this.#closed) return
     const { clock, timers } = this.#options.host
     const until = clock.monotonic() + ms
-    if (ms <= 0 || this.#closed || (this.#muted && until <= this.#mutedUntil)) return
+    if (this.#muted && until <= this.#mutedUntil) return
     this.#muted?.cancel()
     this.#mutedUntil = until
     this.#muted = timers.set(ms, () => {

@@ -1,4 +1,5 @@
 /** Decodes a request, runs its handler and encodes the response. APIs without a handler are not served. */
+import { KnownTexts } from '../../wire/known-texts.ts'
 import { MalformedError, Reader } from '../../wire/reader.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { Decoded, Encodable, Fields } from '../../wire/schema.ts'
@@ -28,6 +29,8 @@ export interface Begun {
   readonly throttleMs: number
 }
 const apiVersionsKey = 18
+/** Enough for the response to a Produce request with one partition. */
+const responseSizeHint = 128
 /** How long a broker that has just started waits for the controller's first UpdateMetadata before it responds. */
 const firstUpdateMsMax = 3_000
 
@@ -218,6 +221,7 @@ class BegunRequest implements RequestContext, Begun {
 export class Dispatcher {
   readonly #broker: BrokerServices
   readonly #handlers: (Handler | undefined)[] = []
+  readonly #texts = new KnownTexts()
 
   constructor(broker: BrokerServices, handlers: readonly Handler[]) {
     this.#broker = broker
@@ -234,6 +238,7 @@ export class Dispatcher {
    */
   begin(frame: Buffer, connection: ConnectionFacts): Begun {
     const reader = new Reader(frame)
+    reader.texts = this.#texts
     const key = reader.int16()
     const version = reader.int16()
     const handler = this.#handlers[key]
@@ -354,7 +359,7 @@ export class Dispatcher {
   #encode(handler: Handler, context: BegunRequest, response: Encodable<Fields>): Uint8Array[] {
     context.countTime()
     const { throttleMs } = context
-    const writer = new Writer()
+    const writer = new Writer(responseSizeHint)
     writer.int32(0)
     writer.int32(context.correlationId)
     if (context.version >= handler.api.flexible && handler.api.key !== apiVersionsKey) writer.uvarint(0)

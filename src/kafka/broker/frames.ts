@@ -1,5 +1,6 @@
 /** Cuts a connection's bytes into frames: int32 size, then that many bytes. Limits the size, and recognises other protocols. */
 import { BufferPool } from '../../wire/buffer-pool.ts'
+import { readInt32 } from '../../wire/int64.ts'
 
 /** The connection has to be closed. The message is for the log. */
 export class FrameRefusedError extends Error {}
@@ -19,6 +20,8 @@ export class FrameMemory {
   readonly #pool = new BufferPool(pooledBytesMax)
   /** Receives bytes that do not belong to a large frame. All connections share it: each consumes its bytes before the next read. */
   readonly scratch = Buffer.allocUnsafeSlow(scratchSize)
+  /** Asking a buffer for its memory is a call of native code. */
+  readonly scratchMemory = this.scratch.buffer
   #claimed = 0
   #waiting: { size: number; granted: () => void }[] = []
   constructor(bytesMax: number) {
@@ -33,7 +36,7 @@ export class FrameMemory {
   }
   /** Allows the frame's bytes to be overwritten. Ignores frames that are not from `buffer`. */
   reuse(frame: Buffer): void {
-    this.#pool.reuse(frame)
+    if (frame.length >= accountedMin) this.#pool.reuse(frame)
   }
 
   /** Claims memory for a frame. Returns true when it is free; otherwise calls `granted` later, in the order of the claims. */
@@ -70,8 +73,11 @@ export class FrameCutter {
   /** A larger frame is refused. */
   sizeMax: number
   readonly #memory: FrameMemory
-  /** Bytes that were received and not processed yet. */
+  /** Bytes that were received. Those from `#at` on are not processed yet. */
   #input: Buffer = nothing
+  #at = 0
+  /** The input is in the scratch buffer. */
+  #isShared = false
   /** The buffer of an incomplete frame; undefined while the input may still contain the whole frame. */
   #frame: Buffer | undefined
   #filled = 0
@@ -93,7 +99,7 @@ export class FrameCutter {
 
   /** Whether a part of a frame has arrived. */
   get partial(): boolean {
-    return this.#input.length > 0 || this.#frame !== undefined
+    return this.#input.length > this.#at || this.#frame !== undefined
   }
   /** Whether a frame waits for memory: the socket should be paused. */
   get starved(): boolean {
@@ -109,25 +115,32 @@ export class FrameCutter {
   push(chunk: Buffer): void {
     const frame = this.#frame
     if (frame && chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.#filled) this.#filled += chunk.length
-    else this.#input = this.#input.length === 0 ? chunk : Buffer.concat([this.#input, chunk])
+    else if (this.#at === this.#input.length) this.#setInput(chunk, chunk.buffer === this.#memory.scratchMemory)
+    else this.#setInput(Buffer.concat([this.#input.subarray(this.#at), chunk]))
+  }
+  #setInput(input: Buffer, isShared = false): void {
+    this.#input = input
+    this.#at = 0
+    this.#isShared = isShared
   }
   /** Copies the remaining bytes out of the scratch buffer. To be called before the next read of any connection. */
   keep(): void {
-    if (this.#input.buffer === this.#memory.scratch.buffer) this.#input = this.#input.length === 0 ? nothing : Buffer.from(this.#input)
+    if (this.#at === this.#input.length) this.#setInput(nothing)
+    else if (this.#isShared) this.#setInput(Buffer.from(this.#input.subarray(this.#at)))
   }
 
   /** The next complete frame without its size, or undefined. The caller releases its memory (`FrameMemory.release`). */
   next(): Buffer | undefined {
     if (this.#size < 0) {
-      if (this.#input.length < 4) return undefined
-      this.#size = this.#input.readInt32BE(0)
+      if (this.#input.length - this.#at < 4) return undefined
+      this.#size = readInt32(this.#input, this.#at)
       if (this.#frames === 0) this.#recognise()
       if (this.#size < 0 || this.#size > this.sizeMax)
         throw new FrameRefusedError(
           `a request of ${this.#size} bytes; 0 to ${this.sizeMax} are allowed (socket.request.max.bytes, and before a login ` +
             'sasl.server.max.receive.size)',
         )
-      this.#input = this.#input.subarray(4)
+      this.#at += 4
       this.#granted = this.#memory.claim(this.#size, this.#onGranted)
     }
     if (!this.#granted) return undefined
@@ -141,21 +154,26 @@ export class FrameCutter {
   /** The frame of the known size, if all of its bytes have arrived. */
   #collect(): Buffer | undefined {
     const size = this.#size
-    const input = this.#input
+    const left = this.#input.length - this.#at
     if (!this.#frame) {
-      const isShared = input.buffer === this.#memory.scratch.buffer
-      if (input.length >= size && !isShared) {
-        this.#input = input.subarray(size)
-        return input.subarray(0, size)
+      if (left >= size) {
+        // One copy serves all small frames of a read.
+        if (this.#isShared) {
+          const own = Buffer.allocUnsafe(this.#input.length)
+          own.set(this.#input)
+          this.#input = own
+          this.#isShared = false
+        }
+        return this.#input.subarray(this.#at, (this.#at += size))
       }
       this.#frame = size >= accountedMin ? this.#memory.buffer(size) : Buffer.allocUnsafe(size)
       this.#filled = 0
     }
     const frame = this.#frame
-    if (this.#filled < size && input.length > 0) {
-      const copied = input.copy(frame, this.#filled, 0, Math.min(input.length, size - this.#filled))
+    if (this.#filled < size && left > 0) {
+      const copied = this.#input.copy(frame, this.#filled, this.#at)
       this.#filled += copied
-      this.#input = input.subarray(copied)
+      this.#at += copied
     }
     return this.#filled === size ? frame : undefined
   }
@@ -168,7 +186,7 @@ export class FrameCutter {
     }
     this.#size = -1
     this.#frame = undefined
-    this.#input = nothing
+    this.#setInput(nothing)
   }
 
   #recognise(): void {

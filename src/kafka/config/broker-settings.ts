@@ -83,6 +83,8 @@ export class BrokerSettings {
   #dynamic: Readonly<Record<DynamicLevel, Texts>> = { broker: new Map(), clusterDefault: new Map() }
   #values: BrokerConfig
   #topicDefaults: ReadonlyMap<TopicKey, string | null>
+  /** Each new connection asks for them, and a copy of all values costs more than accepting it. */
+  readonly #ofListeners = new Map<string, BrokerConfig>()
   readonly #watchers = new Set<(values: BrokerConfig) => void>()
 
   constructor(texts: Texts) {
@@ -103,9 +105,14 @@ export class BrokerSettings {
    * with the mechanism's name in front of the key come first.
    */
   ofListener(listener: string, mechanism?: string): BrokerConfig {
-    const own: Record<string, unknown> = {}
-    for (const prefix of prefixesOf(listener, mechanism)) Object.assign(own, this.#entriesWith(prefix))
-    return { ...this.#values, ...own }
+    const name = `${listener} ${mechanism ?? ''}`
+    let values = this.#ofListeners.get(name)
+    if (!values) {
+      values = { ...this.#values }
+      for (const prefix of prefixesOf(listener, mechanism)) Object.assign(values, this.#entriesWith(prefix))
+      this.#ofListeners.set(name, values)
+    }
+    return values
   }
   #entriesWith(prefix: string): Record<string, unknown> {
     const own: Record<string, unknown> = {}
@@ -206,6 +213,7 @@ export class BrokerSettings {
       refusals.push({ key, kind: unsupported ? 'unsupported' : 'invalid', reason, message: `${key}: ${reason}` })
     }
     this.#dynamic = { ...this.#dynamic, [level]: good }
+    this.#ofListeners.clear()
     this.#values = this.#effective(this.#dynamic)
     this.#topicDefaults = topicDefaults(this.#values, (key) => this.#textOf(key))
     for (const then of this.#watchers) then(this.#values)

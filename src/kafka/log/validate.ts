@@ -128,7 +128,7 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
   const plain = codec === 0 ? undefined : decompress(codec, joined(pieces).subarray(batchHeadSize))
   const walk = new RecordWalk()
   if (plain) walk.feed(plain)
-  else pieces.forEach((piece, index) => walk.feed(index === 0 ? piece.subarray(batchHeadSize) : piece))
+  else pieces.forEach((piece, index) => walk.feed(piece, index === 0 ? batchHeadSize : 0))
   if (!walk.finish()) return refusal(codes.invalidRecord, `a batch for ${name}: ${walk.problem}`)
   if (walk.count !== recordCount)
     return refusal(codes.invalidRecord, `a batch for ${name} announces ${recordCount} records but has ${walk.count}`)
@@ -202,7 +202,7 @@ function checkClientHead(batch: Batch, pieces: readonly Buffer[], facts: AppendF
 
 /** CRC-32C of a batch in pieces. The head is in the first piece. */
 function crcOf(pieces: readonly Buffer[]): number {
-  let crc = crc32c(pieces[0].subarray(field.attributes))
+  let crc = crc32c(pieces[0], 0, field.attributes)
   for (let index = 1; index < pieces.length; index++) crc = crc32c(pieces[index], crc)
   return crc
 }
@@ -255,8 +255,8 @@ function bounds({ config, now }: ValidationContext): TimestampBounds | undefined
 /** Decodes the records only if the smallest or the largest timestamp is out of bounds. */
 function checkTimestamps(batch: Batch, walk: RecordWalk, exact: () => Record[], context: ValidationContext): RecordError[] {
   const limits = bounds(context)
+  if (!limits && !batch.isLogAppendTime) return []
   const { isLogAppendTime, baseTimestamp } = batch
-  if (!limits && !isLogAppendTime) return []
   if (
     limits &&
     !isLogAppendTime &&

@@ -10,6 +10,7 @@
  * can change without it. The magic byte is at position 16 in all formats.
  */
 import { crc32c } from '../../wire/crc32c.ts'
+import { readInt64 } from '../../wire/int64.ts'
 
 /** The size of the fields that `batchLength` does not include. */
 export const lengthEnd = 12
@@ -122,12 +123,12 @@ export class Batch {
   /** In ms. The delete horizon if the batch has one. */
   get baseTimestamp(): bigint {
     if (this.isLegacy) return this.maxTimestamp
-    return this.bytes.readBigInt64BE(this.at + field.baseTimestamp)
+    return readInt64(this.bytes, this.at + field.baseTimestamp)
   }
   /** In ms; −1 without one. A message of magic 1 has one timestamp, one of magic 0 has none. */
   get maxTimestamp(): bigint {
     if (this.magic === 0) return noTimestamp
-    return this.bytes.readBigInt64BE(this.at + (this.isLegacy ? 18 : field.maxTimestamp))
+    return readInt64(this.bytes, this.at + (this.isLegacy ? 18 : field.maxTimestamp))
   }
   get producerId(): number {
     return this.isLegacy ? noProducerId : int64At(this.bytes, this.at + field.producerId)

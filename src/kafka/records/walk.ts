@@ -27,11 +27,11 @@ export class RecordWalk {
   /** The incomplete record at the end of the previous piece. */
   #rest: Buffer | undefined
 
-  /** Reads the next piece. False after an error. */
-  feed(bytes: Uint8Array): boolean {
+  /** Reads the next piece. False after an error. Only the first piece can have bytes to skip. */
+  feed(bytes: Uint8Array, skipped = 0): boolean {
     if (this.problem !== undefined) return false
     let piece = bytes
-    let at = 0
+    let at = skipped
     if (this.#rest !== undefined) {
       // Join the record that lies in both pieces. Its length shows how much of the new piece belongs to it.
       const rest = this.#rest
