@@ -12,7 +12,7 @@ import { placedMax, Slab, type SlabMemory } from './slabs.ts'
  * of its own would take 300 more, and a Buffer from Node's pool would keep the pool's 8 KiB alive.
  */
 const packedMax = 16 * 1024
-/** Up to this many bytes are copied in a loop, which is faster than a call to native code. */
+/** Up to this many bytes are copied in a loop, which is faster than making a view of them. */
 const loopMax = 256
 
 /** Offsets of the numbers in the znode's place. They are big-endian, and the first sixty bytes have the order that the digest needs. */
@@ -189,9 +189,7 @@ export class Znode {
         view.setUint16(at + dataAt, place)
       }
       view.setUint16(at + dataSizeAt, size)
-      const { bytes } = slab
-      if (size <= loopMax) for (let index = 0; index < size; index++) bytes[place + index] = data![index]
-      else bytes.set(data!, place)
+      slab.bytes.set(data!, place)
       return
     }
     if (before instanceof Slab) before.give(view.getUint16(at + dataAt))
