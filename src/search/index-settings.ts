@@ -1,5 +1,7 @@
 /** The settings of an index as a flat table of strings, whatever form the request had. */
 import { byName } from './names.ts'
+import { illegalArgument } from './api/errors.ts'
+import { millisecondsOf } from './units.ts'
 
 export type FlatSettings = Record<string, string | string[] | null>
 
@@ -40,4 +42,14 @@ export function nestedSettings(flat: Readonly<FlatSettings>): Record<string, unk
     }
   }
   return nested
+}
+
+/** Refuses a value that would switch off a limit or the refreshes without a word. */
+export function checkSettings(settings: FlatSettings): void {
+  for (const [name, value] of Object.entries(settings)) {
+    if (value === null) continue
+    if (name === 'index.refresh_interval') millisecondsOf(value, name)
+    if (/^index\.(?:number_of_\w+|max_\w+|mapping\.\w+\.limit)$/.test(name) && !/^\d+$/.test(String(value)))
+      throw illegalArgument(`Failed to parse value [${String(value)}] for setting [${name}]`)
+  }
 }

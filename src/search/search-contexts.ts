@@ -55,7 +55,7 @@ export class SearchContexts {
     const id = Buffer.from(`${kind}:${this.#server.newUuid()}${this.#server.newUuid()}`).toString('base64url')
     const opened: OpenSearch = { id, targets, request, keepAliveMs, expiresMs: now + keepAliveMs, createdMs: now }
     this.#open.set(id, opened)
-    return opened
+    return withFilesKept(opened)
   }
   /** Each use extends the lifetime. */
   get(id: string, keepAlive?: string): OpenSearch {
@@ -67,7 +67,7 @@ export class SearchContexts {
     }
     if (keepAlive !== undefined) found.keepAliveMs = this.#keepAlive(keepAlive)
     found.expiresMs = this.#server.clock.now() + found.keepAliveMs
-    return found
+    return withFilesKept(found)
   }
   close(id: string): boolean {
     return this.#open.delete(id)
@@ -92,4 +92,9 @@ export class SearchContexts {
     const now = this.#server.clock.now()
     for (const [id, { expiresMs }] of this.#open) if (expiresMs < now) this.#open.delete(id)
   }
+}
+
+function withFilesKept(search: OpenSearch): OpenSearch {
+  for (const { index } of search.targets) index.documents.keepFiles(search.expiresMs)
+  return search
 }

@@ -12,6 +12,7 @@ import { shardOf } from './shard-number.ts'
 import type { Index } from './searchable-index.ts'
 import { indexDocument, type WriteOptions } from './writes.ts'
 import { byName } from './names.ts'
+import { updateShape } from './api/body-shapes.ts'
 
 interface Updated {
   readonly written: Omit<Written, 'result'> & { result: Written['result'] | 'noop' }
@@ -33,6 +34,7 @@ const known = [
 ]
 
 function checkUpdate(body: Json): void {
+  updateShape(body, '')
   for (const key of Object.keys(body)) {
     if (known.includes(key)) continue
     const near = nearest(key, known)

@@ -2,13 +2,14 @@
 import { illegalArgument, SearchError } from './api/errors.ts'
 import { jsonError } from './api/body.ts'
 import type { StoredDocument, WriteConditions, Written } from './engine/documents.ts'
-import { textOfBytes, type SourceBytes } from './engine/source-bytes.ts'
+import { bytesOfText, textOfBytes, type SourceBytes } from './engine/source-bytes.ts'
 import type { ParsedDocument } from './mapping/parsed-document.ts'
 import type { SearchNode } from './node.ts'
 import { shardOf } from './shard-number.ts'
 import type { Index } from './searchable-index.ts'
 import { checkJsonSize } from './api/limits.ts'
 import { failedToParse } from './mapping/document-parser.ts'
+import { withoutComments } from './api/json-text.ts'
 
 export interface WriteOptions extends WriteConditions {
   readonly pipeline?: string
@@ -84,6 +85,8 @@ export function indexDocument(
   try {
     json = JSON.parse(text)
   } catch (cause) {
+    const plain = withoutComments(text)
+    if (plain !== text) return indexDocument(node, index, id, bytesOfText(plain), isCreate, options)
     throw failedToParse(jsonError(text, cause as Error))
   }
   if (index.dataStream !== undefined) {

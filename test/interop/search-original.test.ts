@@ -35,6 +35,30 @@ describeWith(['elasticsearch'], 'random questions', () => {
       expect({ requested, body, answer: comparable(ours, body) }).toEqual({ requested, body, answer: comparable(original, body) })
     }
   })
+  const aggregated = (one: object) => ({ size: 0, aggs: { one } })
+  test.each<[string, string, unknown]>([
+    ['a byte-order mark and comments', '/random/_count', '\ufeff{ // all\r\n"query": {"term": {"level": "/* x */"}} /* end */}'],
+    ['blank lines and a long number as id', '/saved/_bulk', '\ufeff \r\n{"index":{"_id":12345678901234567890}}\r\n{"n":1 /* c */}\r\n'],
+    ['an empty text for a number', '/empty/_bulk', '{"index":{"_id":1}}\n{"n":1}\n{"index":{"_id":2}}\n{"n":""}\n'],
+    ['an empty list of fields', '/random/_count', { query: { query_string: { query: 'alice', fields: [] } } }],
+    ['the same in multi_match', '/random/_count', { query: { multi_match: { query: 'alice', fields: [] } } }],
+    ['a count of ids', '/random/_search', aggregated({ value_count: { field: '_id' } })],
+    ['buckets of ids', '/random/_search', aggregated({ terms: { field: '_id', size: 3 } })],
+    ['hard bounds', '/random/_search', aggregated({ histogram: { field: 'seconds', interval: 25, hard_bounds: { min: 30, max: 110 } } })],
+    [
+      'hard bounds of time',
+      '/random/_search',
+      aggregated({ date_histogram: { field: '@timestamp', fixed_interval: '5d', hard_bounds: { min: '2026-01-09', max: '2026-01-24' } } }),
+    ],
+    ['an update that is no object', '/random/_update/1', { doc: 'text' }],
+    ['a misspelt limit of deletions', '/random/_delete_by_query', { query: { match_none: {} }, maxdocs: 1 }],
+    ['a setting that is no time', '/_template/odd', { index_patterns: ['none'], settings: { refresh_interval: 'soon' } }],
+  ])('both answer alike to %s', async (_, path, body) => {
+    const [original, ours] = await both('POST', `${path}?filter_path=status,count,aggregations,items.*._id,items.*.status`, body)
+    const essence = (answer: unknown): unknown => (answer as { status?: number }).status ?? answer
+    expect(original).not.toEqual({})
+    expect(essence(ours)).toEqual(essence(original))
+  })
   test('both derive the same mapping from documents', async () => {
     const odd = {
       a: '500',

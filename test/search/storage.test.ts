@@ -256,3 +256,16 @@ test('numbers beyond 2^53 in aliases and templates are stored with all their dig
   await restart()
   expect((await server.call('GET', '/own/_search')).body.hits.hits).toMatchObject([{ _id: 'exact' }])
 })
+
+test('a point in time reads a slice whose documents were deleted since, and they stay deleted', async () => {
+  await server.call('POST', '/logs/_bulk?refresh=true', lines(0, 5))
+  server.node.index('logs')!.documents.closeSlice()
+  await server.node.indices.saved(true)
+  const { id } = (await server.call('POST', '/logs/_pit?keep_alive=10m')).body
+  await server.call('POST', '/logs/_delete_by_query?refresh=true', { query: { match_all: {} } })
+  expect((await server.call('POST', '/_search', { pit: { id }, query: { match: { text: 'line' } } })).body.hits.hits).toHaveLength(5)
+  expect(files('.segment')).toHaveLength(1)
+  await restart()
+  await server.node.indices.saved(true)
+  expect([await total(), files('.segment')]).toEqual([0, []])
+})

@@ -33,9 +33,12 @@ function byTime(groups: readonly Group[], source: Source, round: Rounding, run: 
   }
   let last = -1
   let lastNumber = -1
+  // Hard bounds leave out whole buckets, and also the one with the upper bound.
+  const firstKey = hard?.min === undefined ? -Infinity : round.floor(hard.min)
+  const endKey = hard?.max === undefined ? Infinity : round.floor(hard.max)
   const take = (value: number, place: number, group: number): void => {
     if (!(value >= from && value < to)) find(value)
-    if (hard && ((hard.min !== undefined && value < hard.min) || (hard.max !== undefined && value > hard.max))) return
+    if (from < firstKey || from >= endKey) return
     if (place === last && number === lastNumber) return
     last = place
     lastNumber = number

@@ -48,12 +48,7 @@ export const histogramAggregations: Readonly<Record<string, Aggregator>> = {
     else
       eachNumber(groups, source, (value, place, group) => {
         const step = stepOf(value)
-        const key = step * interval + offset
-        if (
-          hard &&
-          ((hard.min !== undefined && key < stepOf(hard.min) * interval + offset) || (hard.max !== undefined && value > hard.max))
-        )
-          return
+        if (hard && (step * interval < (hard.min ?? -Infinity) || step * interval > (hard.max ?? Infinity))) return
         // Several values of a document in one bucket count once.
         if (place === last && step === lastStep && group === lastGroup) return
         lastGroup = group

@@ -1,5 +1,5 @@
 /** The shapes of bodies. What is stored must be checked before: a broken template would make later writes fail. */
-import { list, named, notNull, object, oneNamed, oneOrMore, orNull, single, text, type Shape } from './shape.ts'
+import { list, named, notNull, numeric, object, oneNamed, oneOrMore, orNull, single, text, type Shape } from './shape.ts'
 
 const texts = oneOrMore(text)
 /** `Mapping` refuses other values than objects in the words of Elasticsearch. */
@@ -15,9 +15,10 @@ export const indexShape = object({ mappings: mappingShape, aliases: named(object
 export const templateShape = object({ template: indexShape, composed_of: list(text) })
 export const aliasActionsShape = object({ actions: list(named(object())) })
 export const policyShape = object({ policy: object({ phases: named(object({ min_age: single, actions: named(object()) })) }) })
+export const updateShape = object({ doc: object(), upsert: object() })
 export const mgetShape = object({ docs: list(object()), ids: list(single) })
 /** A query of null must not mean all documents. */
-export const byQueryShape = object({ query: object() })
+export const byQueryShape = object({ query: object(), max_docs: numeric })
 
 const ofFields = object({ fields: texts, flags: single })
 /** Of one query, without those inside it. */
@@ -43,4 +44,9 @@ const options = object({
   after: object(),
 })
 const aggregationsShape = named(object({ aggs: inner, aggregations: inner, meta: object() }, options))
-export const searchShape = object({ aggs: aggregationsShape, aggregations: aggregationsShape })
+export const searchShape = object({
+  from: orNull(numeric),
+  size: orNull(numeric),
+  aggs: aggregationsShape,
+  aggregations: aggregationsShape,
+})

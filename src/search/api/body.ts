@@ -2,12 +2,15 @@
 import { parseJson } from '../mapping/exact-json.ts'
 import { SearchError } from './errors.ts'
 import { checkJsonSize } from './limits.ts'
+import { withoutComments } from './json-text.ts'
 
 export function parseBody(text: string, parse = parseJson): unknown {
   checkJsonSize(text)
   try {
     return parse(text)
   } catch (cause) {
+    const plain = withoutComments(text)
+    if (plain !== text) return parseBody(plain, parse)
     throw jsonError(text, cause as Error)
   }
 }

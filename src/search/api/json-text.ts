@@ -69,6 +69,23 @@ export function replaceOutsideStrings(text: string, pattern: RegExp, replace: (m
   }
   return pieces.join('')
 }
+/** Elasticsearch accepts Java's comments in JSON. They become blanks, so that errors keep their positions. */
+export function withoutComments(text: string): string {
+  const beginning = /"|\/[/*]/g
+  let kept = ''
+  for (let match = beginning.exec(text); match; match = beginning.exec(text)) {
+    if (match[0] === '"') {
+      beginning.lastIndex = stringEnd(text, match.index)
+      continue
+    }
+    const closing = match[0] === '//' ? '\n' : '*/'
+    const found = text.indexOf(closing, match.index + 2)
+    if (found === -1 && closing === '*/') break
+    const end = (beginning.lastIndex = found === -1 ? text.length : found + closing.length)
+    kept += text.slice(kept.length, match.index) + text.slice(match.index, end).replace(/[^\n]+/g, (part) => ' '.repeat(part.length))
+  }
+  return kept + text.slice(kept.length)
+}
 
 /** The same text, indented for people as `?pretty` asks. Strings and numbers stay as they are. */
 export function prettyJson(text: string): string {

@@ -11,14 +11,14 @@ export const bulkActionsMax = 1_000_000
 /** Of one document or request. Three bytes of JSON can become a hundred in memory. */
 export const valuesMax = 2_000_000
 
-/** Refuses a JSON text with too many values, before it is parsed. */
+/** Refuses a JSON text with too many values or comments, before it is parsed. */
 export function checkJsonSize(text: string): void {
   if (text.length <= valuesMax) return
   let count = 0
   for (let at = 0; at < text.length; at++) {
     const character = text[at]
     if (character === '"') at = stringEnd(text, at) - 1
-    else if ((character === ',' || character === '[' || character === '{') && ++count > valuesMax)
+    else if ((character === ',' || character === '[' || character === '{' || character === '/') && ++count > valuesMax)
       throw illegalArgument(`the JSON text has more than ${valuesMax} values. Split it into several documents or requests`)
   }
 }

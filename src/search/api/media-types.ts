@@ -5,6 +5,7 @@ import { SearchError } from './errors.ts'
 import { jsonText } from './json-text.ts'
 import { readSmile } from './smile.ts'
 import { yamlBytesMax } from './limits.ts'
+import { decodeText } from '../../wire/text-file.ts'
 
 type Format = 'json' | 'yaml' | 'cbor' | 'smile'
 
@@ -16,13 +17,17 @@ export function formatOf(contentType: string | undefined): Format | undefined {
   return name.toLowerCase() === 'ndjson' ? 'json' : (name.toLowerCase() as Format)
 }
 
-/** The same content as JSON. Several values, as in a bulk request, become one line each. */
+/** The first bytes of byte-order marks. */
+const markBytes = [0xef, 0xfe, 0xff]
+
+/** The same content as JSON in UTF-8. Several values, as in a bulk request, become one line each. */
 export function asJson(body: Buffer, format: Format): Buffer {
-  if (format === 'json' || body.length === 0) return body
+  if (body.length === 0 || (format === 'json' && !markBytes.includes(body[0]))) return body
   if (format === 'yaml' && body.length > yamlBytesMax)
     throw new SearchError(413, 'content_too_large_exception', `the body has ${body.length} bytes, YAML may have ${yamlBytesMax}. Send JSON`)
   try {
-    if (format === 'yaml') return Buffer.from(jsonOfYaml(body.toString()))
+    if (format === 'json') return Buffer.from(decodeText(body))
+    if (format === 'yaml') return Buffer.from(jsonOfYaml(decodeText(body)))
     if (format === 'cbor') return Buffer.from(jsonText(readCbor(body)))
     const values = Array.from(readSmile(body), jsonText)
     return Buffer.from(values.length === 1 ? values[0] : `${values.join('\n')}\n`)

@@ -20,6 +20,7 @@ function need(isRight: boolean, expected: string, value: unknown, path: string):
 
 export const text: Shape = (value, path) => need(typeof value === 'string', 'a string', value, path)
 export const single: Shape = (value, path) => need(typeof value !== 'object', 'a single value', value, path)
+export const numeric: Shape = (value, path) => need(typeof value !== 'object' && !Number.isNaN(Number(value)), 'a number', value, path)
 export const notNull: Shape = (value, path) => need(value !== null, 'a value or absent', value, path)
 export const orNull =
   (shape: Shape): Shape =>

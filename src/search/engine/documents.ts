@@ -93,6 +93,7 @@ export class Documents {
   /** The time of the last refresh. */
   refreshedMs = 0
   #isDirty = false
+  #keptUntilMs = 0
 
   constructor(parts: {
     name: string
@@ -267,8 +268,14 @@ export class Documents {
     const views = this.#held.map(({ view }) => view)
     this.#searcher = { views, count: views.reduce((sum, { visibleCount }) => sum + visibleCount, 0) }
   }
+  /** A scroll or point in time may read the files of deleted documents until then. */
+  keepFiles(untilMs: number): void {
+    this.#keptUntilMs = Math.max(this.#keptUntilMs, untilMs)
+  }
   #dropEmpty(): void {
-    const isEmpty = ({ segment, deletedCount }: Held): boolean => deletedCount >= rootCount(segment)
+    const keepsFiles = this.#now() <= this.#keptUntilMs
+    const isEmpty = ({ segment, slice, deletedCount }: Held): boolean =>
+      deletedCount >= rootCount(segment) && (slice === undefined || !keepsFiles)
     for (const { slice } of this.#held.filter(isEmpty))
       if (slice !== undefined && this.#log)
         this.#tasks.push(async () => {

@@ -4,6 +4,7 @@ import type { NumbersPart, Part, TermsPart, TextPart } from './parts.ts'
 import { Postings } from './postings.ts'
 import type { SourceBytes } from './source-bytes.ts'
 import { prefixRange, type Terms } from './terms.ts'
+import { TermsWriter } from './field-writers.ts'
 
 /** The engine's own fields of each document, by ordinal. Nested documents have the id of their root. */
 export interface DocumentFacts {
@@ -63,6 +64,7 @@ export class Segment {
   part(path: string): Part | undefined {
     const part = this.#parts.get(path)
     if (part !== undefined) return part
+    if (path === '_id') return this.kept('ids as terms', () => this.#idTerms())
     if (path === '_seq_no' || path === '_version' || (path.includes('\0') && !path.endsWith('\0'))) {
       if (!this.#derived.has(path)) this.#derived.set(path, this.#derive(path))
       return this.#derived.get(path)
@@ -124,6 +126,16 @@ export class Segment {
     return this.roots ? nextBit(this.roots, ordinal) : ordinal
   }
 
+  #idTerms(): { size: number; value: TermsPart } {
+    const writer = new TermsWriter()
+    let size = 0
+    for (let document = 0; document < this.size; document++) {
+      const id = this.facts.id(document)
+      writer.add(document, id)
+      size += id.length + 3 * Int32Array.BYTES_PER_ELEMENT
+    }
+    return { size, value: writer.finish(this.size) }
+  }
   #derive(path: string): Part | undefined {
     if (path === '_seq_no' || path === '_version') {
       const values = path === '_seq_no' ? this.facts.seqNos : this.facts.versions

@@ -48,6 +48,7 @@ const ignoredField = new Field({
 })
 /** Deeper objects are refused before their paths take much memory. */
 const depthMax = 200
+const numberTypes = /long$|float$|^(?:integer|short|byte|double)$/
 /** Characters of a refused value that the error repeats. */
 const previewMax = 10_000
 
@@ -325,6 +326,11 @@ export class DocumentParser implements ValueParser {
     if (typeof value === 'number' && !this.#isExact && !Number.isSafeInteger(value) && Number.isInteger(value)) {
       if (field.type === 'long' || field.type === 'unsigned_long' || field.storage === 'terms' || field.storage === 'text')
         throw new InexactNumber()
+    }
+    // An empty text in place of a number counts as null.
+    if (value === '' && numberTypes.test(field.type) && String(field.params.coerce) !== 'false') {
+      value = field.params.null_value ?? null
+      if (value === null) return
     }
     let converted: FieldValue | Token[] | undefined
     try {

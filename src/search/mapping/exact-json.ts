@@ -22,7 +22,7 @@ export const parseExactly = (text: string): unknown =>
 /** Like `JSON.parse`, but without losing digits. */
 export function parseJson(text: string): unknown {
   const value: unknown = JSON.parse(text)
-  return /\d{16}/.test(text) ? parseExactly(text) : value
+  return /(?<![\w"])\d{16}/.test(text) ? parseExactly(text) : value
 }
 
 /** For documents that are written again: `5.0`, `1e3` and large numbers keep their text, as `JsonText`. */

@@ -162,8 +162,9 @@ function multiMatch(context: QueryContext, options: Json): Query {
   if (type === 'bool_prefix')
     for (const name of ['slop', 'cutoff_frequency'])
       if (options[name] !== undefined) throw parsingError(`[${name}] not allowed for type [bool_prefix]`)
-  const isDefault = options.fields === undefined || [options.fields].flat().includes('*')
-  const fields = context.expand(options.fields === undefined ? ['*'] : ([options.fields].flat() as string[]))
+  const named = [options.fields ?? []].flat() as string[]
+  const isDefault = named.length === 0 || named.includes('*')
+  const fields = context.expand(named.length === 0 ? ['*'] : named)
   const max = 1024
   if (fields.size > max) throw illegalArgument(`field expansion matches too many fields, limit: ${max}, got: ${fields.size}`)
   context.clauses.add(fields.size)

@@ -78,6 +78,11 @@ function refused(context: QueryContext, text: string, error: unknown): unknown {
     new SearchError(400, 'illegal_argument_exception', error.message),
   )
 }
+/** An empty list, which Java's clients send, means the default fields. */
+function fieldsOf({ fields = [] }: Json): string[] | undefined {
+  const named = [fields].flat() as string[]
+  return named.length === 0 ? undefined : named
+}
 const numeric = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value))
 const flag = (value: unknown): boolean | undefined => (value === undefined ? undefined : String(value) === 'true')
 
@@ -91,7 +96,7 @@ export const queryStringQueries: Readonly<Record<string, (body: unknown, context
       ...options,
       query: text,
       default_field: options.default_field === undefined ? undefined : String(options.default_field),
-      fields: options.fields === undefined ? undefined : ([options.fields].flat() as string[]),
+      fields: fieldsOf(options),
       default_operator:
         options.default_operator === undefined ? undefined : (String(options.default_operator).toLowerCase() as 'and' | 'or'),
       lenient: flag(options.lenient ?? own),
@@ -113,7 +118,7 @@ export const queryStringQueries: Readonly<Record<string, (body: unknown, context
     const parameters = {
       ...options,
       query: String(options.query),
-      fields: options.fields === undefined ? undefined : ([options.fields].flat() as string[]),
+      fields: fieldsOf(options),
       default_operator:
         options.default_operator === undefined ? undefined : (String(options.default_operator).toLowerCase() as 'and' | 'or'),
       lenient: flag(options.lenient),

@@ -83,10 +83,12 @@ export const seqNoField = new Field({
   params: fieldTypes.long.defaults,
   slot: -1,
 })
+const idField = new Field({ name: '_id', path: '_id', type: 'keyword', storage: 'terms', params: fieldTypes.keyword.defaults, slot: -1 })
 
 /** Finds a field whose values can be read for sorting, aggregations and `docvalue_fields`. */
 export function columnField(index: Index, path: string): Field | undefined {
   if (path === '_seq_no' || path === '_version') return path === '_seq_no' ? seqNoField : undefined
+  if (path === '_id') return idField
   const field = index.mapping.field(path)
   if (!field) return undefined
   if (field.isAggregatable) return field

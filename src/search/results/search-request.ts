@@ -123,7 +123,9 @@ export function searchRequest(body: Json, text: string, request?: ApiRequest): S
   const given = (request && requestedSource(request)) ?? sourceFilterOf(body._source)
   const searchAfter = body.search_after === undefined ? undefined : ([body.search_after].flat() as unknown[])
   if (searchAfter && from > 0) throw invalidRequest('`from` parameter must be set to 0 when `search_after` is used')
-  if (searchAfter && searchAfter.length !== Math.max(sort.length, 0) && sort.length > 0)
+  // With a point in time, the place of a hit follows its sort values.
+  const hasTie = body.pit !== undefined && searchAfter?.length === sort.length + 1
+  if (searchAfter && searchAfter.length !== sort.length && sort.length > 0 && !hasTie)
     throw illegalArgument(`search_after has ${searchAfter.length} value(s) but sort has ${sort.length}.`)
   if (searchAfter && sort.length === 0) throw illegalArgument('Sort must contain at least one field.')
   const collapse = body.collapse as Json | undefined

@@ -56,7 +56,7 @@ function compiled(context: QueryContext, query: unknown): Query {
   try {
     return context.compile(query)
   } catch (error) {
-    if (!(error instanceof SearchError) || error.type !== 'illegal_argument_exception' || isMissingValue(error)) throw error
+    if (!(error instanceof SearchError) || !/^(illegal_argument|number_format)_/.test(error.type) || isMissingValue(error)) throw error
     const { name, uuid } = context.index
     const details = { index_uuid: uuid, index: name }
     throw new SearchError(400, 'query_shard_exception', `failed to create query: ${error.message}`, details, error)
@@ -76,12 +76,12 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
   const isScored = needsScores(request, orders)
   const failures: { index: Index; error: SearchError }[] = []
   const shards: Shard[] = []
-  for (const target of targets) {
+  for (const [rank, target] of targets.entries()) {
     target.index.counts.searches++
     if (request.isCacheable) target.index.counts.cacheable++
     try {
       checkLimits(target.index, request, options.isScroll === true)
-      shards.push(prepare(node, target, request, orders, isScored))
+      shards.push(prepare(node, target, request, orders, { isScored, rank }))
     } catch (error) {
       if (!(error instanceof SearchError) || isOfRequest(error)) throw error
       failures.push({ index: target.index, error })
@@ -174,7 +174,14 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
   if (isByScore) for (const { score } of hits) maxScore = Math.max(maxScore, score)
   const showsScore = isByScore || request.tracksScores
   const shown = page.map((hit, at) => {
-    const body = hitBody(node, hit, request, showsScore, request.sort.length > 0 ? sorters : undefined, options.hasPit === true)
+    const body = hitBody(
+      node,
+      hit,
+      request,
+      showsScore,
+      request.sort.length > 0 ? sorters : undefined,
+      options.hasPit === true && orders.at(-1)!.path !== '_shard_doc',
+    )
     const group = groupsOfHits?.[request.from + at]
     if (group) {
       body.fields = { ...(body.fields as Json | undefined), [String(request.collapse!.field)]: [group.value] }
@@ -328,7 +335,7 @@ function prepare(
   { index, searcher, filter }: Target,
   request: SearchRequest,
   orders: readonly SortOrder[],
-  isScored: boolean,
+  { isScored, rank }: { isScored: boolean; rank: number },
 ): Shard {
   const context = queryContext({
     index,
@@ -357,7 +364,7 @@ function prepare(
     context,
     query: allOf([query]),
     postFilter: request.postFilter === undefined ? undefined : context.compile(request.postFilter),
-    sorters: orders.map((order) => sorterFor(context, order)),
+    sorters: orders.map((order) => sorterFor(context, order, rank)),
     boost: boost ? Number(boost.boost) : 1,
   }
 }

@@ -74,7 +74,12 @@ function missingShown({ isDescending }: SortOrder, isFirst: boolean, type: strin
   return isHighest ? longMax : -longMax - 1n
 }
 
-export function sorterFor(context: QueryContext, order: SortOrder, formats = context.index.tools.formats): Sorter {
+/** `_shard_doc` is unique among up to 32,768 indices with this many writes each. */
+const writesMax = 2 ** 38
+
+/** `rank`: the place of the index among those of the search. */
+export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): Sorter {
+  const { formats } = context.index.tools
   const { path, isDescending, options } = order
   const sign = isDescending ? -1 : 1
   if (path === '_score')
@@ -88,24 +93,25 @@ export function sorterFor(context: QueryContext, order: SortOrder, formats = con
         keyOf: (value) => ({ key: sign * Math.fround(Number(value)), low: 0, isBetween: false }),
       }),
     }
+  const first = path === '_shard_doc' ? rank * writesMax : 0
   if (path === '_doc' || path === '_shard_doc')
     return {
       order,
       isMissingFirst: false,
       shown: (value) => value,
       reader: ({ segment }) => ({
-        key: (document) => sign * segment.facts.seqNos[document],
-        value: (document) => segment.facts.seqNos[document],
+        key: (document) => sign * (first + segment.facts.seqNos[document]),
+        value: (document) => first + segment.facts.seqNos[document],
         keyOf: (value) => ({ key: sign * Number(value), low: 0, isBetween: false }),
       }),
     }
+  if (path === '_id') return byId(order)
   if (path === '_geo_distance') return byDistance(context, order)
   if (path === '_script') throw parsingError('[_script] needs scripts, which this server does not run')
   const isMissingFirst = options.missing === '_first'
   const field = columnField(context.index, path)
   if (!field) {
     if (options.unmapped_type === undefined) {
-      if (path === '_id') return byId(order)
       throw new SearchError(400, 'query_shard_exception', `No mapping found for [${path}] in order to sort on`, {
         index_uuid: context.index.uuid,
         index: context.index.name,

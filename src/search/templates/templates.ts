@@ -1,7 +1,7 @@
 /** Templates: the definition that a new index gets by its name. */
 import { illegalArgument, SearchError } from '../api/errors.ts'
 import type { Alias } from '../searchable-index.ts'
-import { type FlatSettings, flatSettings, nestedSettings } from '../index-settings.ts'
+import { checkSettings, type FlatSettings, flatSettings, nestedSettings } from '../index-settings.ts'
 import { matches } from '../names.ts'
 import { mergeMappings } from './merge.ts'
 import { patternsOverlap } from './pattern-overlap.ts'
@@ -130,6 +130,7 @@ function merged(layers: readonly TemplateBody[]): Required<TemplateBody> {
 /** Reads `settings`, `mappings` and `aliases` of a request. */
 export function readTemplateBody(body: unknown): TemplateBody {
   const { settings, mappings, aliases } = (body ?? {}) as Record<string, Record<string, unknown>>
+  checkSettings(flatSettings(settings))
   return {
     ...(settings !== undefined && { settings: flatSettings(settings) }),
     ...(mappings !== undefined && { mappings: withoutType(mappings) }),

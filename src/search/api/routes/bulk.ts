@@ -13,8 +13,8 @@ import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { BulkItems } from './bulk-items.ts'
 import { refreshAfterWrite, writtenBody } from './documents.ts'
-import { bulkActionsMax, checkJsonSize } from '../limits.ts'
-import { jsonError, parseBody } from '../body.ts'
+import { bulkActionsMax } from '../limits.ts'
+import { parseBody } from '../body.ts'
 
 interface Action {
   readonly kind: string
@@ -52,12 +52,11 @@ const metadata = new Set([
 function actionOf(line: string, number: number, request: ApiRequest): Action | undefined {
   const malformed = (expected: string, found: string): SearchError =>
     illegalArgument(`Malformed action/metadata line [${number}], expected ${expected} but found [${found}]`)
-  checkJsonSize(line)
   let json: unknown
   try {
-    json = JSON.parse(line)
+    json = parseBody(line)
   } catch (cause) {
-    const { type, message } = jsonError(line, cause as Error)
+    const { type, message } = cause as SearchError
     throw new SearchError(400, type, `Malformed action/metadata line [${number}]: ${message}`)
   }
   if (json === null || typeof json !== 'object' || Array.isArray(json)) throw malformed('START_OBJECT', tokenOf(json))
@@ -133,7 +132,9 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
     const line = { body, start, end: lineEnd() }
     if (line.end === start) continue
     if (!isSame(line, last)) {
-      action = actionOf(textOfBytes(line), lineNumber, request)
+      const text = textOfBytes(line)
+      if (text.trim() === '') continue
+      action = actionOf(text, lineNumber, request)
       last = line
     }
     if (action?.kind !== 'delete') {

@@ -13,6 +13,7 @@ import { route, type Answer, type Route } from '../router.ts'
 import { refreshAfterWrite } from './documents.ts'
 import { queryOfParams, targetsFor } from './search.ts'
 import { byQueryShape } from '../body-shapes.ts'
+import { checkFields } from '../known-fields.ts'
 
 interface Found {
   readonly index: Index
@@ -96,6 +97,17 @@ function byQuery(kind: 'delete' | 'update') {
   return (node: SearchNode, request: ApiRequest): Answer => {
     const started = node.clock.monotonic()
     const body = request.json(byQueryShape) ?? {}
+    checkFields(request, body, `${kind}_by_query`, [
+      'query',
+      'max_docs',
+      'conflicts',
+      'script',
+      'size',
+      'sort',
+      'slice',
+      '_source',
+      'timeout',
+    ])
     const query = queryOfParams(request) ?? body.query
     if (kind === 'delete' && query === undefined) throw invalidRequest('query is missing')
     if (body.script !== undefined) throw illegalArgument('[script] needs scripts, which this server does not run')

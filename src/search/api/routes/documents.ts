@@ -35,6 +35,7 @@ function writeOptions(request: ApiRequest): WriteOptions {
   const versionType = versionTypeOf(request.text('version_type'))
   const version = request.int('version')
   const ifSeqNo = request.int('if_seq_no')
+  if (ifSeqNo !== undefined && request.int('if_primary_term') === undefined) throw invalidRequest('ifSeqNo is set, but primary term is [0]')
   if (version !== undefined && (versionType ?? 'internal') === 'internal')
     throw invalidRequest(
       'internal versioning can not be used for optimistic concurrency control. Please use `if_seq_no` and `if_primary_term` instead',

@@ -2,7 +2,7 @@
 import type { Analyzer } from '../../analysis/analyzers.ts'
 import type { Token } from '../../analysis/token.ts'
 import { expansionOf } from '../../indices.ts'
-import { flatSettings } from '../../index-settings.ts'
+import { checkSettings, flatSettings } from '../../index-settings.ts'
 import { fieldJson, unwrapped } from '../../mapping/mapping.ts'
 import { matches } from '../../names.ts'
 import type { SearchNode } from '../../node.ts'
@@ -89,6 +89,7 @@ function putSettings(node: SearchNode, request: ApiRequest): Answer {
   const body = request.needJson()
   const given = Object.keys(body).length === 1 && body.settings !== undefined ? body.settings : body
   const changes = flatSettings(given)
+  checkSettings(changes)
   if (Object.keys(changes).length === 0) throw invalidRequest('no settings to update')
   const indices = node.indices.resolve(
     request.text('index'),

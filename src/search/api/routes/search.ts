@@ -76,22 +76,21 @@ function search(node: SearchNode, request: ApiRequest): Answer {
   const exact = options.totalAsInt ? withExactTotal(requested) : requested
   const scroll = request.text('scroll')
   if (scroll !== undefined) return openScroll(node, request, { ...exact, trackTotal: Infinity }, options, scroll)
-  if (requested.pit) {
-    if (request.text('index') !== undefined) throw invalidRequest('[index] cannot be used with point in time')
-    const { targets, id } = node.contexts.get(
-      requested.pit.id,
-      requested.pit.keepAlive ?? (requested.pit as { keep_alive?: string }).keep_alive,
-    )
-    const after = exact.searchAfter
-    const hasTie = after !== undefined && after.length === exact.sort.length + 1
-    const { body } = runSearch(node, targets, hasTie ? { ...exact, searchAfter: after.slice(0, -1) } : exact, {
-      ...options,
-      hasPit: true,
-      ...(hasTie && { tie: Number(after.at(-1)) }),
-    })
-    return { body: { pit_id: id, ...body } }
-  }
+  if (requested.pit) return { body: atPointInTime(node, request, exact, options) }
   return { body: runSearch(node, targetsFor(node, request), requested, options).body }
+}
+function atPointInTime(node: SearchNode, request: ApiRequest, requested: SearchRequest, options: SearchOptions): Json {
+  if (request.text('index') !== undefined) throw invalidRequest('[index] cannot be used with point in time')
+  const pit = requested.pit!
+  const { targets, id } = node.contexts.get(pit.id, pit.keepAlive ?? (pit as { keep_alive?: string }).keep_alive)
+  const after = requested.searchAfter
+  const hasTie = after !== undefined && after.length === requested.sort.length + 1
+  const { body } = runSearch(node, targets, hasTie ? { ...requested, searchAfter: after.slice(0, -1) } : requested, {
+    ...options,
+    hasPit: true,
+    ...(hasTie && { tie: Number(after.at(-1)) }),
+  })
+  return { pit_id: id, ...body }
 }
 
 function openScroll(node: SearchNode, request: ApiRequest, requested: SearchRequest, options: SearchOptions, keepAlive: string): Answer {
@@ -224,6 +223,7 @@ function one(node: SearchNode, outer: ApiRequest, parts: ConstructorParameters<t
   let requested = searchRequest(request.json() ?? {}, request.bodyText())
   if (options.totalAsInt) requested = withExactTotal(requested)
   try {
+    if (requested.pit) return { ...atPointInTime(node, request, requested, options), status: 200 }
     return { ...runSearch(node, targetsFor(node, request), requested, options).body, status: 200 }
   } catch (error) {
     // A request that cannot be read is refused as a whole.
