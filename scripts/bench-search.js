@@ -60,7 +60,7 @@ const mappings = {
     'user_agent': keyword,
   },
 }
-/** 600 bytes, as a shipper makes them of a line of nginx. */
+/** 370 bytes, as a shipper makes them of a line of nginx. */
 function document(n) {
   const path = paths[n % 7] + (n % 7 === 1 || n % 7 === 2 ? n % 5_000 : '')
   const status = [200, 200, 200, 200, 304, 404, 500][(n * 7 + (n >> 3)) % 7]
@@ -155,7 +155,7 @@ async function measure(maker) {
 await runToEnd(processes, async () => {
   const makers = options.maker ? [options.maker] : libs ? ['ottla', 'elastic'] : ['ottla']
   if (makers.includes('elastic') && !libs) throw new Error('ELASTICSEARCH_LIBS must have the class path of Elasticsearch')
-  console.log(`${machine}\n${count.toLocaleString('en-US')} log lines of 600 bytes\n`)
+  console.log(`${machine}\n${count.toLocaleString('en-US')} log lines of 370 bytes\n`)
   const figures = {}
   for (const maker of makers) figures[maker] = await measure(maker)
   const shown = (value) => (value === undefined ? '' : value.toLocaleString('en-US', { maximumSignificantDigits: 3 })).padStart(12)

@@ -269,3 +269,18 @@ test('a point in time reads a slice whose documents were deleted since, and they
   await server.node.indices.saved(true)
   expect([await total(), files('.segment')]).toEqual([0, []])
 })
+
+test('a segment file keeps ids beyond ASCII, and fields with the names of what objects inherit', async () => {
+  const documents = [
+    ['plain', '__proto__'],
+    ['grün-😀', 'constructor'],
+  ]
+  for (const [id, field] of documents) {
+    await server.call('PUT', `/logs/_doc/${id}`, { [field]: 7 })
+    server.node.index('logs')!.documents.closeSlice()
+  }
+  await server.node.indices.saved(true)
+  await restart()
+  for (const [id, field] of documents)
+    expect([(await server.call('GET', `/logs/_doc/${id}`)).status, await total({ term: { [field]: 7 } })]).toEqual([200, 1])
+})

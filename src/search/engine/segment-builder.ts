@@ -139,6 +139,7 @@ export class SegmentBuilder {
       fields,
       facts: {
         id: (ordinal) => table.get(ids.items[ordinal]),
+        idBytes: () => table.listed(ids.items.subarray(0, size)),
         versions: this.#versions.items.subarray(0, size),
         seqNos: this.#seqNos.items.subarray(0, size),
         routing: (ordinal) => routings.get(ordinal),

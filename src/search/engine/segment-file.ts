@@ -14,6 +14,8 @@ import type { Part } from './parts.ts'
 import { Segment, type DocumentFacts } from './segment.ts'
 import { readSource } from './slice-log.ts'
 import { ByteTerms, type Terms } from './terms.ts'
+import { byName } from '../names.ts'
+import { hashOf as hashOfBytes } from './term-table.ts'
 
 const magic = Buffer.from('OTTLASEG')
 const formatVersion = 1
@@ -63,12 +65,18 @@ function hashOf(id: string): number {
   for (let at = 0; at < id.length; at++) hash = Math.imul(hash ^ id.charCodeAt(at), 0x01000193)
   return hash >>> 0
 }
+/** The same without a string, if the id is ASCII. */
+function hashAt(ids: ByteTerms, ordinal: number): number {
+  const { bytes, starts } = ids
+  for (let at = starts[ordinal]; at < starts[ordinal + 1]; at++) if (bytes[at] > 0x7f) return hashOf(ids.get(ordinal))
+  return hashOfBytes(bytes, starts[ordinal], starts[ordinal + 1])
+}
 
 /** Returns the bytes of the file. `positions`: where the sources are in the log of the slice. */
 export function segmentBytes(segment: Segment, positions: Float64Array, logSize: number): Buffer[] {
   const pieces: Buffer[] = [magic]
   let position = magic.length
-  const parts: Record<string, PartEntry> = {}
+  const parts = byName<PartEntry>()
   const add = (path: string, kind: string, numbers: Record<string, number>, arrays: Record<string, Numbers | undefined>): void => {
     const sections: Record<string, Section> = {}
     for (const [name, array] of Object.entries(arrays)) {
@@ -105,7 +113,8 @@ export function segmentBytes(segment: Segment, positions: Float64Array, logSize:
     }
   }
   const { facts, size } = segment
-  const { bytes, starts: termStarts } = termBytes({ count: size, get: (ordinal) => facts.id(ordinal) })
+  const ids = facts.idBytes!()
+  const { bytes, starts: termStarts } = ids
   const sizes = Uint32Array.from({ length: size }, (_, ordinal) => {
     const { start, end } = facts.sourceBytes!(ordinal)
     return end - start
@@ -114,7 +123,7 @@ export function segmentBytes(segment: Segment, positions: Float64Array, logSize:
   const table = new Uint32Array(2 ** Math.ceil(Math.log2(size * 2 + 1)))
   for (let ordinal = 0; ordinal < size; ordinal++) {
     if (segment.roots && !(segment.roots[ordinal >>> 5] & (1 << (ordinal & 31)))) continue
-    let at = hashOf(facts.id(ordinal)) & (table.length - 1)
+    let at = hashAt(ids, ordinal) & (table.length - 1)
     while (table[at] !== 0) at = (at + 1) & (table.length - 1)
     table[at] = ordinal + 1
   }
@@ -168,6 +177,8 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
   const text = read(fileSize - 8 - textSize, textSize)
   if (crc32(text) !== end.readInt32LE(4)) throw new DamagedFileError(`the directory of ${path} is damaged`)
   const directory = JSON.parse(text.toString()) as Directory
+  // A field may be called `constructor`.
+  Object.setPrototypeOf(directory.parts, null)
   if (directory.version !== formatVersion)
     throw new DamagedFileError(`${path} has format ${directory.version}, this release reads ${formatVersion}`)
 

@@ -3,7 +3,7 @@ import { hasBit, newBits, nextBit, setBit, type Bits } from './bits.ts'
 import type { NumbersPart, Part, TermsPart, TextPart } from './parts.ts'
 import { Postings } from './postings.ts'
 import type { SourceBytes } from './source-bytes.ts'
-import { prefixRange, type Terms } from './terms.ts'
+import { prefixRange, type ByteTerms, type Terms } from './terms.ts'
 import { TermsWriter } from './field-writers.ts'
 
 /** The engine's own fields of each document, by ordinal. Nested documents have the id of their root. */
@@ -17,6 +17,8 @@ export interface DocumentFacts {
   source(ordinal: number): string
   /** Only while the segment is in memory. */
   sourceBytes?(ordinal: number): SourceBytes
+  /** The ids of all documents, likewise. */
+  idBytes?(): ByteTerms
   /** For root documents, not for nested ones. */
   ordinalOf(id: string): number | undefined
 }

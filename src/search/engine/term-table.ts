@@ -108,17 +108,18 @@ export class TermTable {
     const { count } = this
     const order = this.#order()
     const ranks = new Int32Array(count)
-    const starts = new Uint32Array(count + 1)
+    for (let rank = 0; rank < count; rank++) ranks[order[rank]] = rank
+    return { terms: this.listed(order), ranks }
+  }
+  /** The terms with these numbers, one after the other. */
+  listed(numbers: Int32Array): ByteTerms {
     const own = this.#starts.items
-    const bytes = Buffer.allocUnsafeSlow(own[count])
-    let size = 0
-    for (let rank = 0; rank < count; rank++) {
-      const number = order[rank]
-      ranks[number] = rank
-      for (let from = own[number]; from < own[number + 1]; from++) bytes[size++] = this.#bytes[from]
-      starts[rank + 1] = size
-    }
-    return { terms: new ByteTerms(bytes, starts), ranks }
+    const starts = new Uint32Array(numbers.length + 1)
+    for (let index = 0; index < numbers.length; index++) starts[index + 1] = starts[index] + own[numbers[index] + 1] - own[numbers[index]]
+    const bytes = Buffer.allocUnsafeSlow(starts[numbers.length])
+    for (let index = 0, to = 0; index < numbers.length; index++)
+      for (let from = own[numbers[index]]; to < starts[index + 1];) bytes[to++] = this.#bytes[from++]
+    return new ByteTerms(bytes, starts)
   }
   /** A quicksort by one byte after the other, which compares common beginnings only once. */
   #order(): Int32Array {

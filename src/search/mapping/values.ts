@@ -34,7 +34,7 @@ export function numberValue(field: Pick<Field, 'type' | 'params'>, value: unknow
     const text = value.trim()
     if (!params.coerce && !isQuery) throw illegalArgument(`${type[0].toUpperCase()}${type.slice(1)} value passed as String`)
     if (text === '') throw notANumber(value)
-    if (/^[+-]?\d{16,}$/.test(text)) return numberValue(field, BigInt(text), isQuery)
+    if (/^[+-]?\d{16,1000}$/.test(text)) return numberValue(field, BigInt(text), isQuery)
     number = Number(text)
     if (Number.isNaN(number)) throw notANumber(value)
   } else if (typeof value === 'number') number = value

@@ -148,10 +148,11 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
     places.push(lineEnd())
   }
   if (actions.length === 0) throw invalidRequest('no requests added')
-  const missing = actions.flatMap(({ index, id, kind }) =>
-    index === undefined ? ['index is missing'] : id === undefined && (kind === 'delete' || kind === 'update') ? ['id is missing'] : [],
+  const lacking = actions.filter(
+    ({ index, id, kind }) => index === undefined || (id === undefined && (kind === 'delete' || kind === 'update')),
   )
-  if (missing.length > 0) throw invalidRequest(...missing.slice(0, 100))
+  if (lacking.length > 0)
+    throw invalidRequest(...lacking.slice(0, 100).map(({ index }) => `${index === undefined ? 'index' : 'id'} is missing`))
 
   const touched = new Set<Index>()
   const isForced = ['', 'true'].includes(request.text('refresh') ?? 'false')
