@@ -193,3 +193,6 @@ export interface Host {
   readonly http: HttpClient
   readonly logger: Logger
 }
+
+/** Runs `work`, and returns false if it had to be stopped after `limitMs`. */
+export type Watchdog = (work: () => void, limitMs: number) => boolean

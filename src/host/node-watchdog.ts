@@ -1,11 +1,12 @@
 /** Stops synchronous work that takes too long, such as a regular expression that tries every way to match. */
 import { Script } from 'node:vm'
+import type { Watchdog } from './host.ts'
 
 /**
  * Returns a function that runs `work`, and returns false when that took longer than `limitMs`. The work is then stopped where it stood, and
  * no `catch` or `finally` in it runs. A call costs a tenth of a millisecond, so give it the work of many events.
  */
-export function nodeWatchdog(): (work: () => void, limitMs: number) => boolean {
+export function nodeWatchdog(): Watchdog {
   const world = globalThis as unknown as Record<symbol, () => void>
   // Only code that a script starts can be stopped; the script finds the work through a global symbol.
   const key = Symbol.for('ottla.watchdog')

@@ -1,5 +1,5 @@
 /** The interfaces of inputs and outputs, and the services that they receive. */
-import type { Datagrams, Host } from '../host/host.ts'
+import type { Datagrams, Host, Watchdog } from '../host/host.ts'
 import type { HttpClient, HttpListener } from '../host/http.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import type { Deliver } from './deliver.ts'
@@ -24,7 +24,7 @@ export interface PluginIo extends PipelineContext {
   /** Connects the pipelines of one program. */
   readonly addresses: PipelineAddresses
   /** Runs synchronous work. Returns false if it took longer than `limitMs` and was stopped. */
-  readonly watchdog: (work: () => void, limitMs: number) => boolean
+  readonly watchdog: Watchdog
 }
 type MakeEvent = (fields: Fields) => Event
 export interface Input {

@@ -1,6 +1,5 @@
 /** The state of one server, which all routes use. */
-import type { Clock, Disk, Logger, Random, Timers } from '../host/host.ts'
-import type { Watchdog } from './analysis/user-pattern.ts'
+import type { Clock, Disk, Logger, Random, Timers, Watchdog } from '../host/host.ts'
 import type { FlatSettings } from './index-settings.ts'
 import { Indices } from './indices.ts'
 import type { Index } from './searchable-index.ts'

@@ -1,7 +1,7 @@
 /** An index: its settings, mapping, aliases and documents. */
+import type { Watchdog } from '../host/host.ts'
 import { Analyzers, type AnalysisSettings } from './analysis/analyzers.ts'
 import type { StandardTokenizer } from './analysis/standard-tokenizer.ts'
-import type { Watchdog } from './analysis/user-pattern.ts'
 import type { DateFormats } from './dates/date-format.ts'
 import { Documents } from './engine/documents.ts'
 import type { IndexStorage } from './engine/storage.ts'

@@ -1,10 +1,11 @@
 /** Analyzers and normalizers: those that every index has, and those that its settings define. */
+import type { Watchdog } from '../../host/host.ts'
 import { illegalArgument } from '../api/errors.ts'
 import { StandardTokenizer } from './standard-tokenizer.ts'
 import type { Token } from './token.ts'
 import { tokenFilter, type TokenFilter } from './token-filters.ts'
 import { tokenizer, type Settings, type Tokenizer } from './tokenizers.ts'
-import { userPattern, watched, type Watchdog } from './user-pattern.ts'
+import { userPattern, watched } from './user-pattern.ts'
 
 export interface Analyzer {
   readonly name: string

@@ -1,8 +1,6 @@
 /** Regular expressions in index settings and mappings. Users write them in Java's syntax, and they can run away. */
+import type { Watchdog } from '../../host/host.ts'
 import { illegalArgument } from '../api/errors.ts'
-
-/** Runs `work`, and returns false if it had to be stopped after `limitMs`. */
-export type Watchdog = (work: () => void, limitMs: number) => boolean
 
 const limitMs = 2_000
 /** Without groups, and with a repetition only at the end, a pattern has one way to match. The watchdog would cost more than it does. */

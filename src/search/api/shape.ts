@@ -4,16 +4,12 @@ import { parsingError } from './errors.ts'
 /** Throws if the value has another shape. `path` names it in the error. */
 export type Shape = (value: unknown, path: string) => void
 
-const kindOf = (value: unknown): string =>
-  value === null || value === undefined
-    ? 'null'
-    : Array.isArray(value)
-      ? 'a list'
-      : typeof value === 'object'
-        ? 'an object'
-        : typeof value === 'string'
-          ? 'a string'
-          : `[${String(value)}]`
+function kindOf(value: unknown): string {
+  if (value === null || value === undefined) return 'null'
+  if (Array.isArray(value)) return 'a list'
+  if (typeof value === 'object') return 'an object'
+  return typeof value === 'string' ? 'a string' : `[${String(value)}]`
+}
 function need(isRight: boolean, expected: string, value: unknown, path: string): void {
   if (!isRight) throw parsingError(`[${path}] must be ${expected}, but is ${kindOf(value)}`)
 }

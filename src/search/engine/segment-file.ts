@@ -47,19 +47,6 @@ const typeOf = (numbers: Numbers): Section['type'] =>
   numbers instanceof Float64Array ? 'f64' : numbers instanceof Int32Array ? 'i32' : numbers instanceof Uint32Array ? 'u32' : 'u8'
 const bytesOf = (numbers: Numbers): Buffer => Buffer.from(numbers.buffer, numbers.byteOffset, numbers.byteLength)
 
-function termBytes(terms: Terms): { bytes: Buffer; starts: Uint32Array } {
-  if (terms instanceof ByteTerms) return terms
-  const pieces: Buffer[] = []
-  const starts = new Uint32Array(terms.count + 1)
-  let size = 0
-  for (let ordinal = 0; ordinal < terms.count; ordinal++) {
-    const piece = Buffer.from(terms.get(ordinal))
-    pieces.push(piece)
-    size += piece.length
-    starts[ordinal + 1] = size
-  }
-  return { bytes: Buffer.concat(pieces, size), starts }
-}
 function hashOf(id: string): number {
   let hash = 0x811c9dc5
   for (let at = 0; at < id.length; at++) hash = Math.imul(hash ^ id.charCodeAt(at), 0x01000193)
@@ -98,7 +85,8 @@ export function segmentBytes(segment: Segment, positions: Float64Array, logSize:
       add(path, 'numbers', { documentCount }, { values, starts, lows })
       continue
     }
-    const { bytes, starts: termStarts } = termBytes(part.terms)
+    // Only parts that searches derive have other terms, and those are not stored.
+    const { bytes, starts: termStarts } = part.terms as ByteTerms
     if (part.kind === 'terms') {
       const { counts, ordinals, starts, documentCount } = part
       add(path, 'terms', { documentCount }, { bytes, termStarts, counts, ordinals, starts })

@@ -99,8 +99,8 @@ export class DocumentParser implements ValueParser {
     return this.#additions === undefined && this.#mapping.generation === generation ? document : undefined
   }
   /**
-   * Parses a stored document. The mapping may have changed since its write. A value that no longer fits is left out: it stays in the
-   * source, and searches do not find it, as before the change.
+   * Parses a stored document with the current mapping, which may differ from the one at its write. A value that this mapping refuses
+   * stays in `_source`, but searches do not find it.
    */
   parseBytes(id: string, source: SourceBytes): ParsedDocument {
     const scanned = this.scan(source)

@@ -146,5 +146,10 @@ export function checkOptions(kind: string, options: Json, known: string): void {
   for (const key of Object.keys(options))
     if (!names.includes(key) && key !== 'boost' && key !== '_name') throw parsingError(`[${kind}] query does not support [${key}]`)
 }
+/** The fields that a query names. Undefined means the default fields, and so does an empty list in the query. */
+export function fieldsOf({ fields = [] }: Json): string[] | undefined {
+  const named = [fields].flat() as string[]
+  return named.length === 0 ? undefined : named
+}
 export const boostOf = (options: Json): number => (options.boost === undefined ? 1 : Number(options.boost))
 export { SearchError }

@@ -6,7 +6,7 @@ import { fullBits } from '../engine/bits.ts'
 import { fieldTypes } from '../mapping/field-types.ts'
 import type { Field } from '../mapping/field.ts'
 import { allOf, bestOf, boolOf } from './compound.ts'
-import { boostOf, checkOptions, fieldBody, type Json, type QueryContext } from './context.ts'
+import { boostOf, checkOptions, fieldBody, fieldsOf, type Json, type QueryContext } from './context.ts'
 import { constant, matchNone, type Query } from './matches.ts'
 import { minimumOf } from './minimum-should-match.ts'
 import { phraseQuery, type PhraseSlot } from './phrase-query.ts'
@@ -162,9 +162,9 @@ function multiMatch(context: QueryContext, options: Json): Query {
   if (type === 'bool_prefix')
     for (const name of ['slop', 'cutoff_frequency'])
       if (options[name] !== undefined) throw parsingError(`[${name}] not allowed for type [bool_prefix]`)
-  const named = [options.fields ?? []].flat() as string[]
-  const isDefault = named.length === 0 || named.includes('*')
-  const fields = context.expand(named.length === 0 ? ['*'] : named)
+  const named = fieldsOf(options) ?? ['*']
+  const isDefault = named.includes('*')
+  const fields = context.expand(named)
   const max = 1024
   if (fields.size > max) throw illegalArgument(`field expansion matches too many fields, limit: ${max}, got: ${fields.size}`)
   context.clauses.add(fields.size)

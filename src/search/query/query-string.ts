@@ -6,7 +6,7 @@ import { LuceneSyntaxError, parseLucene, QueryStringError, type QueryStringParam
 import type { IndexFields } from '../query-strings/query-dsl.ts'
 import { parseSimpleQueryString, SimpleFlagsError, type SimpleQueryStringParameters } from '../query-strings/simple-query-string.ts'
 import { TooManyFieldsError } from '../query-strings/target-fields.ts'
-import { boostOf, type Json, type QueryContext } from './context.ts'
+import { boostOf, fieldsOf, type Json, type QueryContext } from './context.ts'
 import type { Query } from './matches.ts'
 import { isTextType } from './full-text.ts'
 import { valueQuery } from './term-queries.ts'
@@ -77,11 +77,6 @@ function refused(context: QueryContext, text: string, error: unknown): unknown {
     place,
     new SearchError(400, 'illegal_argument_exception', error.message),
   )
-}
-/** An empty list, which Java's clients send, means the default fields. */
-function fieldsOf({ fields = [] }: Json): string[] | undefined {
-  const named = [fields].flat() as string[]
-  return named.length === 0 ? undefined : named
 }
 const numeric = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value))
 const flag = (value: unknown): boolean | undefined => (value === undefined ? undefined : String(value) === 'true')

@@ -130,9 +130,10 @@ function merged(layers: readonly TemplateBody[]): Required<TemplateBody> {
 /** Reads `settings`, `mappings` and `aliases` of a request. */
 export function readTemplateBody(body: unknown): TemplateBody {
   const { settings, mappings, aliases } = (body ?? {}) as Record<string, Record<string, unknown>>
-  checkSettings(flatSettings(settings))
+  const flat = flatSettings(settings)
+  checkSettings(flat)
   return {
-    ...(settings !== undefined && { settings: flatSettings(settings) }),
+    ...(settings !== undefined && { settings: flat }),
     ...(mappings !== undefined && { mappings: withoutType(mappings) }),
     ...(aliases !== undefined && {
       aliases: Object.fromEntries(Object.entries(aliases).map(([name, alias]) => [name, readAlias(alias as Record<string, unknown>)])),
