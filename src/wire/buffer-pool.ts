@@ -3,7 +3,7 @@
 /** Smaller requests get a buffer of this size. */
 const sizeMin = 64 * 1024
 /** Larger buffers are not pooled. */
-const sizeMax = 4 * 1024 * 1024
+const sizeMax = 8 * 1024 * 1024
 
 export class BufferPool {
   readonly #bytesMax: number

@@ -1,6 +1,6 @@
 /** What all logs of a broker share: the host, open files, buffers and the limit on concurrent flushes. */
 import type { Host } from '../../host/host.ts'
-import type { BufferPool } from '../../wire/buffer-pool.ts'
+import type { LargeReads } from './large-reads.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { RecentMemory } from './recent-batches.ts'
 
@@ -11,8 +11,7 @@ export interface LogContext {
   syncs: SyncGate
   /** The small appends of a turn are joined here for one write. */
   writeBuffer: Buffer
-  /** Buffers for large reads. */
-  readBuffers: BufferPool
+  largeReads: LargeReads
   /** The state of producers that were idle for this long is dropped (`producer.id.expiration.ms`). */
   readonly producerIdExpirationMs: number
   /** Runs `write` at the end of this turn of the event loop; with `isFirst` before the others. */

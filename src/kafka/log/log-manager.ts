@@ -1,10 +1,10 @@
 /** All logs of a broker in its log directories. The README describes the methods. */
 import assert from 'node:assert'
 import type { Host } from '../../host/host.ts'
-import { BufferPool } from '../../wire/buffer-pool.ts'
 import { InTheWayError, isInTheWay, isMissing, withRemedy } from './directory-trouble.ts'
 import { FutureLogs, type NewLog } from './future-logs.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
+import { LargeReads } from './large-reads.ts'
 import { loadDirectories, type LoadedDirectories, type LoadOptions } from './load-directories.ts'
 import type { LogConfig } from './log-config.ts'
 import { SyncGate, type LogContext } from './log-context.ts'
@@ -34,8 +34,6 @@ interface DirectoryFacts {
   partitions: { topic: string; partition: number; size: number; isFuture: boolean }[]
 }
 
-/** Memory that is kept for large reads: enough for several followers and consumers at a time. */
-const readBuffersBytesMax = 8 * 1024 * 1024
 const producerIdExpirationMs = 86_400_000
 
 export class LogManager {
@@ -107,7 +105,7 @@ export class LogManager {
       recent: new RecentMemory(),
       syncs: new SyncGate(),
       writeBuffer: Buffer.allocUnsafeSlow(syncSizeMax),
-      readBuffers: new BufferPool(readBuffersBytesMax),
+      largeReads: new LargeReads(host.clock),
       get producerIdExpirationMs() {
         return (options.settingsNow?.() ?? options.settings)?.['producer.id.expiration.ms'] ?? producerIdExpirationMs
       },

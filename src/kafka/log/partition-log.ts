@@ -491,7 +491,7 @@ export class PartitionLog {
     const recent = this.#recent.read(offset, { maxBytes, minOneBatch, end })
     if (recent) return { errorCode: 0, ...recent }
     try {
-      const read = readSegments(this.segments, { ...request, upTo: end }, this.#context.readBuffers)
+      const read = readSegments(this.segments, { ...request, upTo: end }, this.#context.largeReads)
       return read instanceof Promise ? read.catch((error: Error) => this.#readFailed(error)) : read
     } catch (error) {
       return this.#readFailed(error as Error)

@@ -1,7 +1,7 @@
 /** Reads whole batches from a log's segments: finds the segment and the position, and removes batches that must not be visible yet. */
-import type { BufferPool } from '../../wire/buffer-pool.ts'
 import { int32At, int64At, lengthEnd } from '../records/batch.ts'
 import type { Refused } from './append.ts'
+import type { LargeReads } from './large-reads.ts'
 import type { Segment } from './segment.ts'
 
 /** Reads up to this size from the newest segment are synchronous, because the page cache has the bytes. */
@@ -47,10 +47,10 @@ export function segmentIndexFor(segments: readonly Segment[], offset: number): n
 }
 
 /**
- * Synchronous when the bytes are likely to be in the page cache. Large reads use the buffers of `buffers`. Throws or rejects with the
- * disk's error or with a `CorruptFileError`.
+ * Synchronous when the bytes were read in advance or are likely to be in the page cache. Throws or rejects with the disk's error or with a
+ * `CorruptFileError`.
  */
-export function readSegments(segments: readonly Segment[], request: ReadRequest, buffers: BufferPool): ReadResult | Promise<ReadResult> {
+export function readSegments(segments: readonly Segment[], request: ReadRequest, reads: LargeReads): ReadResult | Promise<ReadResult> {
   const { offset, maxBytes, minOneBatch, cutsFirstBatch = false } = request
   for (let index = segmentIndexFor(segments, offset); index < segments.length; index++) {
     const segment = segments[index]
@@ -66,15 +66,30 @@ export function readSegments(segments: readonly Segment[], request: ReadRequest,
       const filled = segment.log.file.readSync(bytes, found.position)
       return asRead(segment, bytes.subarray(0, filled), found.position, request)
     }
-    const buffer = buffers.take(size)
-    return segment.log
-      .with((file) => file.read(buffer, found.position))
-      .then((filled) => {
-        const read = asRead(segment, buffer.subarray(0, filled), found.position, request)
-        return { ...read, done: () => buffers.reuse(buffer) }
-      })
+    return readLarge(segment, found.position, size, request, reads)
   }
   return emptyRead
+}
+function readLarge(
+  segment: Segment,
+  position: number,
+  size: number,
+  request: ReadRequest,
+  reads: LargeReads,
+): ReadResult | Promise<ReadResult> {
+  const { offset, maxBytes } = request
+  const { generation } = segment
+  // A reader that only looks at one place does not come back.
+  const comesBack = maxBytes > syncReadMax && segment.isHinted(offset)
+  const finish = (bytes: Buffer): ReadResult => {
+    const read = asRead(segment, bytes, position, request)
+    const next = position + read.size
+    const isBehind = read.nextOffset >= 0 && read.nextOffset < request.upTo && next + maxBytes <= segment.writtenSize
+    if (comesBack && isBehind && segment.generation === generation) reads.readAhead(segment, next, maxBytes)
+    return { ...read, done: () => reads.reuse(bytes) }
+  }
+  const bytes = reads.read(segment, position, size)
+  return bytes instanceof Promise ? bytes.then(finish) : finish(bytes)
 }
 /**
  * Bytes from the batch that contains `offset`, or the next one, up to `end`, which must already be written. Infinity when the two are in

@@ -49,6 +49,8 @@ export class Segment {
   isPreallocated = false
   /** The indexes have their full length, for appends. */
   isPrepared = false
+  /** Rises when the file is truncated or closed. What was read in advance before that is of no use. */
+  generation = 0
   /** Reading from the beginning has failed once and is not repeated. */
   #isDamaged = false
   /** Positions of offsets that are likely to be read next. */
@@ -176,6 +178,10 @@ export class Segment {
   /** Notes the position of `offset`, where a reader has stopped and will continue. */
   hint(offset: number, position: number): void {
     this.#hints.add(offset, position)
+  }
+  /** Whether a recent read has stopped at `offset`, or a recent write has begun there. */
+  isHinted(offset: number): boolean {
+    return this.#hints.get(offset) !== undefined
   }
 
   /** The batch that contains `offset`, or the next one; undefined at the end. Reads a few pages of the file at most. */
@@ -311,6 +317,7 @@ export class Segment {
   /** Truncates the segment at `offset`. All appends must be written. Returns the number of bytes removed. */
   truncateTo(offset: number): number {
     const found = this.locate(offset)
+    this.generation++
     this.#hints.clear()
     this.offsetIndex.truncateTo(offset)
     this.timeIndex.truncateTo(offset)
@@ -390,6 +397,7 @@ export class Segment {
     return [this.log.path, this.offsetIndex.path, this.timeIndex.path, this.txnIndex.path]
   }
   close(): void {
+    this.generation++
     this.log.close()
     this.offsetIndex.close()
     this.timeIndex.close()
