@@ -11,6 +11,7 @@ import { Figures } from './bench-figures.js'
 import { common, kafkaLibs, makersOf, optionsOf, refuse } from './bench-options.js'
 import {
   cpuSeconds,
+  fetchJobs,
   freePort,
   here,
   javaOptions,
@@ -127,21 +128,24 @@ async function measureBatches(maker, server, run, words, records, size) {
   note('produce', 'MB/s', written.bytes / 1e6 / written.seconds, 'more')
   note('produce, CPU', 's/GB', written.cpu / (written.bytes / 1e9))
   note('produce, p99', 'ms', written.p99)
-  const read = await withCpu(server, { kind: 'fetch', topic, bytes: bytes * 0.99, bytesMax: 8 * MiB, bufferSize: 16 * MiB })
-  note('consume', 'MB/s', read.bytes / 1e6 / read.seconds, 'more')
-  note('consume, CPU', 's/GB', read.cpu / (read.bytes / 1e9))
+  for (const [name, job] of fetchJobs(bytes)) {
+    const read = await withCpu(server, { ...job, topic })
+    note(name, 'MB/s', read.bytes / 1e6 / read.seconds, 'more')
+    note(`${name}, CPU`, 's/GB', read.cpu / (read.bytes / 1e9))
+  }
   if (hasKcat && maker !== 'floor') {
-    const consumed = await withCpu(server, () => consumeWithKcat(server.port, topic))
+    const consumed = await withCpu(server, () => consumeWithKcat(server.port, topic, written.records))
     note('consume with librdkafka', 'MB/s', written.bytes / 1e6 / consumed.seconds, 'more')
     note('consume with librdkafka, CPU', 's/GB', consumed.cpu / (written.bytes / 1e9))
   }
   await load({ kind: 'deleted', ports, topic })
 }
 const hasKcat = spawnSync('kcat', ['-V']).status === 0
-function consumeWithKcat(port, topic) {
+function consumeWithKcat(port, topic, count) {
   const began = performance.now()
-  // Prints nothing for a record, so that the time is that of librdkafka.
-  const args = ['-C', '-b', `127.0.0.1:${port}`, '-t', topic, '-o', 'beginning', '-e', '-q', '-f', '']
+  // Prints nothing for a record, so that the time is that of librdkafka. With `-e` instead of a count, it would wait half a second for an
+  // empty response at the end.
+  const args = ['-C', '-b', `127.0.0.1:${port}`, '-t', topic, '-o', 'beginning', '-c', String(count), '-q', '-f', '']
   const { status, stderr } = spawnSync('kcat', args, { stdio: ['ignore', 'ignore', 'pipe'] })
   if (status !== 0) throw new Error(`kcat ended with ${status}: ${stderr}`)
   return { seconds: (performance.now() - began) / 1000 }

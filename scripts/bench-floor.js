@@ -23,6 +23,7 @@ const topicOf = (name) => {
 }
 /** Small writes block, as in a broker. Larger ones go through the thread pool. */
 const smallMax = 64 * 1024
+const fetchedMax = 8 * 1024 * 1024
 const buffers = []
 
 const answers = {
@@ -69,7 +70,7 @@ function fetched(socket, frame) {
   const topic = topicOf(name)
   if (partitions[0].fetchOffset === 0) topic.position = 0
   const size = Math.min(Math.floor(request.maxBytes / topic.batchSize) * topic.batchSize, topic.size - topic.position)
-  const buffer = buffers.pop() ?? Buffer.allocUnsafeSlow(request.maxBytes)
+  const buffer = buffers.pop() ?? Buffer.allocUnsafeSlow(fetchedMax)
   const records = buffer.subarray(0, size)
   read(topic.file, records, 0, size, topic.position, () => {
     const partition = { partitionIndex: 0, errorCode: 0, highWatermark: topic.size, abortedTransactions: null, records }

@@ -128,7 +128,6 @@ async function fetch({ port, topic, partition = 0, bytes, bytesMax, bufferSize, 
   const { bytes: request, offsetAt } = fetchFrame(topic, partition, bytesMax)
   const errorAt = 4 + 4 + 4 + 2 + 4 + 4 + 2 + Buffer.byteLength(topic) + 4 + 4
   let received = 0
-  const began = performance.now()
   const socket = await open(
     port,
     (answer) => {
@@ -154,6 +153,7 @@ async function fetch({ port, topic, partition = 0, bytes, bytesMax, bufferSize, 
     },
     { bufferSize, ...security },
   )
+  const began = performance.now()
   socket.write(request)
 }
 

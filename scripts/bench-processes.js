@@ -133,6 +133,13 @@ export function load(job, armed = () => {}, program = 'bench-load.js') {
   })
 }
 
+/** Names and jobs that read a partition of `bytes`. Java's consumer and librdkafka request 1 MiB of a partition by default. */
+export const fetchJobs = (bytes) =>
+  [1, 8].map((size) => [
+    `consume ${size} MiB a request`,
+    { kind: 'fetch', bytes: bytes * 0.99, bytesMax: size * MiB, bufferSize: 2 * size * MiB },
+  ])
+
 export const residentMiB = ({ pid }) => Number(/VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? NaN) / 1024
 /** Resets the process's peak of resident memory. */
 export const startPeak = ({ pid }) => writeFileSync(`/proc/${pid}/clear_refs`, '5')

@@ -10,7 +10,7 @@ import { issueCertificate } from '../dist/security/certificates.js'
 import { Figures } from './bench-figures.js'
 import { cpuOf, kafkaServers } from './bench-kafka-servers.js'
 import { common, kafkaLibs, makersOf, optionsOf } from './bench-options.js'
-import { freePort, load, machine, MiB, Processes, runToEnd, touchPages } from './bench-processes.js'
+import { fetchJobs, freePort, load, machine, MiB, Processes, runToEnd, touchPages } from './bench-processes.js'
 
 const listeners = ['PLAINTEXT', 'SASL_PLAINTEXT', 'SSL', 'SASL_SSL']
 const options = optionsOf('security', {
@@ -80,10 +80,7 @@ async function main() {
         // A virtual machine gives free memory back to its host soon.
         touchPages(folder, bytes * 1.5)
         const note = (name, unit, value, better) => run >= 0 && figures.note(`${protocol}: ${name}`, unit, maker, value, better)
-        for (const [name, job] of [
-          ['produce', { kind: 'produce', records: 500, size: 1000, bytes, inFlight: 8 }],
-          ['consume', { kind: 'fetch', bytes: bytes * 0.99, bytesMax: 8 * MiB, bufferSize: 16 * MiB }],
-        ]) {
+        for (const [name, job] of [['produce', { kind: 'produce', records: 500, size: 1000, bytes, inFlight: 8 }], ...fetchJobs(bytes)]) {
           const before = cpuOf(cluster)
           const { seconds, bytes: moved } = await load({ ...job, ...at })
           note(name, 'MB/s', moved / 1e6 / seconds, 'more')

@@ -29,9 +29,6 @@ export const string = (text) => Buffer.concat([int16(Buffer.byteLength(text)), B
 
 export const metadataFrame = (topic) => frame(3, 5, Buffer.concat([int32(1), string(topic), Buffer.from([1])]))
 
-/** One buffer for the reads of all connections. Its content is used before the next read. */
-const readRoom = Buffer.allocUnsafe(256 * 1024)
-
 /**
  * Opens a connection that passes complete responses to `onAnswer`. Each is valid only during the call. `ca` is the certificate to trust,
  * for a listener with TLS, and `login` has the name and password for one with SASL.
@@ -39,16 +36,13 @@ const readRoom = Buffer.allocUnsafe(256 * 1024)
 export async function open(port, onAnswer, { bufferSize = 1 << 16, ca, login } = {}) {
   let loggedIn
   const isLoggedIn = login && new Promise((done) => (loggedIn = done))
-  let buffer = Buffer.allocUnsafe(bufferSize)
+  // Filled at once, because the first use of a page would count as the broker's time.
+  let buffer = Buffer.allocUnsafeSlow(bufferSize).fill(1)
   let filled = 0
-  const keep = (chunk) => {
-    if (filled + chunk.length > buffer.length) {
-      const larger = Buffer.allocUnsafe(Math.max(buffer.length * 2, filled + chunk.length))
-      buffer.copy(larger, 0, 0, filled)
-      buffer = larger
-    }
-    chunk.copy(buffer, filled)
-    filled += chunk.length
+  /** Responses arrive where they are read, as in Java's client and librdkafka. A second copy would make the load the bottleneck. */
+  const room = () => {
+    if (filled === buffer.length) buffer = Buffer.concat([buffer], buffer.length * 2)
+    return filled === 0 ? buffer : buffer.subarray(filled)
   }
   /** Passes on the complete responses and returns where the rest begins. */
   const cut = (bytes) => {
@@ -69,22 +63,14 @@ export async function open(port, onAnswer, { bufferSize = 1 << 16, ca, login } =
     }
     return at
   }
-  const received = (chunk) => {
-    if (filled === 0) {
-      const at = cut(chunk)
-      if (at < chunk.length) keep(chunk.subarray(at))
-      return
-    }
-    keep(chunk)
-    const at = cut(buffer.subarray(0, filled))
-    if (at > 0) buffer.copyWithin(0, at, filled)
-    filled -= at
-  }
   const callback = (size) => {
-    received(readRoom.subarray(0, size))
+    filled += size
+    const at = cut(buffer.subarray(0, filled))
+    if (at > 0 && at < filled) buffer.copyWithin(0, at, filled)
+    filled -= at
     return true
   }
-  const to = { port, host: '127.0.0.1', onread: { buffer: readRoom, callback } }
+  const to = { port, host: '127.0.0.1', onread: { buffer: room, callback } }
   const socket = ca ? connectSecurely({ ...to, ca }) : connect({ ...to, noDelay: true })
   await new Promise((done, failed) => socket.once(ca ? 'secureConnect' : 'connect', done).once('error', failed))
   if (ca) socket.setNoDelay(true)
