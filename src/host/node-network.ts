@@ -1,11 +1,14 @@
 /** TCP connections and names on Node. */
 import { lookup } from 'node:dns/promises'
+import { writeSync } from 'node:fs'
 import { createServer, Socket, type Server } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import type { Connection, ListenerSocket, Network } from './host.ts'
 import { connectSecurely, secureServer, undecidedServer } from './node-tls.ts'
 import { TlsWrites } from './node-tls-writes.ts'
+import { clock, timers } from './node-time.ts'
+import { Polling } from './polling.ts'
 
 /** The owner's handler and buffers for reads without a copy. */
 interface DirectReads {
@@ -61,9 +64,14 @@ class NodeConnection implements Connection {
   readonly #socket: Socket
   readonly #reads: DirectReads | undefined
   readonly #tlsWrites: TlsWrites | undefined
-  constructor(socket: Socket, reads?: DirectReads) {
+  readonly #polling: Polling | undefined
+  /** −1 with TLS and on Windows. Valid only while the socket is writable: its number is given to another file after the close. */
+  readonly #descriptor: number = -1
+  constructor(socket: Socket, reads?: DirectReads, polling?: Polling) {
     this.#socket = socket
     if (socket instanceof TLSSocket) this.#tlsWrites = new TlsWrites(socket)
+    else this.#descriptor = (socket as unknown as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
+    this.#polling = polling
     this.#reads = reads
     this.remoteAddress = plainAddress(socket.remoteAddress ?? '')
     this.remotePort = socket.remotePort ?? 0
@@ -77,7 +85,11 @@ class NodeConnection implements Connection {
   get bufferedSize(): number {
     return this.#tlsWrites?.bufferedSize ?? this.#socket.writableLength
   }
-  onData(handler: (chunk: Buffer) => void, room?: () => Uint8Array): void {
+  onData(take: (chunk: Buffer) => void, room?: () => Uint8Array): void {
+    const handler = (chunk: Buffer): void => {
+      this.#polling?.received(this)
+      take(chunk)
+    }
     if (!this.#reads) {
       this.#socket.on('data', handler)
       return
@@ -108,17 +120,35 @@ class NodeConnection implements Connection {
       sent?.()
       return true
     }
-    if (this.#tlsWrites) return this.#tlsWrites.write(pieces, sent)
-    if (pieces.length === 1) return socket.write(pieces[0], sent)
+    const room = this.#tlsWrites ? this.#tlsWrites.write(pieces, sent) : this.#writePlain(pieces, sent)
+    if (room) this.#polling?.responded(this)
+    return room
+  }
+  #writePlain(pieces: readonly Uint8Array[], sent: (() => void) | undefined): boolean {
+    const socket = this.#socket
     let size = 0
     for (const piece of pieces) size += piece.length
-    if (size <= joinedMax) return socket.write(Buffer.concat(pieces, size), sent)
+    if (size <= joinedMax) {
+      const bytes = pieces.length === 1 ? pieces[0] : Buffer.concat(pieces, size)
+      const written = sent ? 0 : this.#writeAtOnce(bytes)
+      return written === 0 ? socket.write(bytes, sent) : written === size || socket.write(bytes.subarray(written))
+    }
     socket.cork()
     let room = true
     // Pieces are sent in order, so the callback of the last one covers all of them.
     for (let index = 0; index < pieces.length; index++) room = socket.write(pieces[index], index === pieces.length - 1 ? sent : undefined)
     socket.uncork()
     return room
+  }
+  /** Passes the bytes to the kernel without Node's stream, which costs a tenth of a small request. Returns how many it has taken. */
+  #writeAtOnce(bytes: Uint8Array): number {
+    if (this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0) return 0
+    try {
+      return writeSync(this.#descriptor, bytes, 0, bytes.length)
+    } catch {
+      // The stream waits until the kernel has room, or reports that the connection is broken.
+      return 0
+    }
   }
   pause(): void {
     this.#socket.pause()
@@ -139,24 +169,26 @@ const plainAddress = (address: string): string => (address.startsWith('::ffff:')
 
 export const nodeNetwork: Network = {
   async listen({ host, port, backlog = 511, givesRoom = false, tls }, accept): Promise<ListenerSocket> {
+    const polling = new Polling(clock, timers)
+    const accepted = (socket: Socket, reads?: DirectReads): void => accept(new NodeConnection(socket, reads, polling))
     const secure =
       tls &&
       secureServer(tls, (socket) => {
         const first = Buffer.allocUnsafeSlow(givesRoom ? firstRoomSize : 0)
-        accept(new NodeConnection(socket, givesRoom ? readingDirectly(socket, { handler: undefined, room: () => first }) : undefined))
+        accepted(socket, givesRoom ? readingDirectly(socket, { handler: undefined, room: () => first }) : undefined)
       })
-    const undecided = secure && tls.isOptional ? undecidedServer(secure.server, (socket) => accept(new NodeConnection(socket))) : undefined
+    const undecided = secure && tls.isOptional ? undecidedServer(secure.server, accepted) : undefined
     const server: Server =
       undecided?.server ??
       secure?.server ??
-      createServer({ allowHalfOpen: false, pauseOnConnect: givesRoom }, (accepted) => {
+      createServer({ allowHalfOpen: false, pauseOnConnect: givesRoom }, (plain) => {
         const first = Buffer.allocUnsafeSlow(givesRoom ? firstRoomSize : 0)
         const reads: DirectReads = { handler: undefined, room: () => first }
-        const direct = givesRoom ? takenOver(accepted, reads) : undefined
-        const socket = direct ?? accepted
+        const direct = givesRoom ? takenOver(plain, reads) : undefined
+        const socket = direct ?? plain
         // Without this handler, a reset before the owner sets its own would end the process.
         socket.on('error', () => {})
-        accept(new NodeConnection(socket, direct && reads))
+        accepted(socket, direct && reads)
       })
     await new Promise<void>((done, failed) => {
       server.once('error', failed)
