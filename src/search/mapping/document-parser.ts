@@ -52,11 +52,15 @@ const numberTypes = /long$|float$|^(?:integer|short|byte|double)$/
 /** Characters of a refused value that the error repeats. */
 const previewMax = 10_000
 
+/** A new field can bring further ones, through `copy_to`. */
+const roundsMax = 3
+
 /** Larger documents are always parsed as text, because the scanner keeps its memory. */
 const scannedBytesMax = 1024 * 1024
 
 export class DocumentParser implements ValueParser {
-  readonly #mapping: Mapping
+  /** That of the index, or a copy while the new fields of a document are tried. */
+  #mapping: Mapping
   readonly #ignoresMalformed: boolean
   readonly #formats: DateFormats
   #id = ''
@@ -133,32 +137,46 @@ export class DocumentParser implements ValueParser {
       )
     this.#id = id
     this.#isExact = false
-    let root = json as Json
-    // The second round uses the new mapping. A third one is only needed for exact numbers.
-    for (let round = 0; ; round++) {
-      this.#begin()
-      const document = newDocument()
-      try {
-        this.#object(this.#mapping.root, root, document, 'true')
-      } catch (error) {
-        if (!(error instanceof InexactNumber)) throw error
-        this.#isExact = true
-        root = parseExactly(source) as Json
-        continue
-      }
-      if (this.#additions === undefined || round > 2) return document
-      const detailed = withFractions(source)
-      if (detailed !== undefined) {
-        this.#begin()
-        this.#object(this.#mapping.root, detailed as Json, newDocument(), 'true')
-      }
-      try {
-        this.#mapping.merge({ properties: this.#additions })
-      } catch (error) {
-        this.#refuseUnlessStored(error)
-        return document
-      }
+    const document = this.#round(source, json as Json)
+    if (this.#additions === undefined) return document
+    for (const definition of this.#tryAdditions(source, json as Json)) this.#mapping.accept(definition)
+    return this.#round(source, json as Json)
+  }
+  /** Reads the document with the fields that are known, and notes the others. */
+  #round(source: string, json: Json): ParsedDocument {
+    this.#begin()
+    const document = newDocument()
+    try {
+      this.#object(this.#mapping.root, this.#isExact ? (parseExactly(source) as Json) : json, document, 'true')
+    } catch (error) {
+      if (!(error instanceof InexactNumber)) throw error
+      this.#isExact = true
+      return this.#round(source, json)
     }
+    return document
+  }
+  /** Returns the definitions of the new fields. They are tried on a copy of the mapping, because a refused document must not change it. */
+  #tryAdditions(source: string, json: Json): Json[] {
+    const own = this.#mapping
+    const detailed = withFractions(source)
+    const definitions: Json[] = []
+    try {
+      while (this.#additions !== undefined && definitions.length < roundsMax) {
+        if (detailed !== undefined) {
+          this.#begin()
+          this.#object(this.#mapping.root, detailed as Json, newDocument(), 'true')
+        }
+        const definition = { properties: this.#additions ?? {} }
+        this.#mapping = this.#mapping.tried(definition)
+        definitions.push(definition)
+        this.#round(source, json)
+      }
+    } catch (error) {
+      this.#refuseUnlessStored(error)
+    } finally {
+      this.#mapping = own
+    }
+    return definitions
   }
 
   #object(mapper: ObjectField, json: Json, into: ParsedDocument, inherited: Dynamic): void {
@@ -308,7 +326,7 @@ export class DocumentParser implements ValueParser {
     if (field.type === 'alias') throw this.#refusal(field, value, illegalArgument(`Cannot write to a field alias [${field.path}].`))
     if (field.type === 'flattened' || field.type === 'flat_object') return this.#flattened(field, given, into)
     if (field.type === 'completion' && typeof given === 'object') given = [(given as Json).input].flat()[0]
-    if (field.type === 'constant_keyword' && field.params.value === undefined) field = this.#constant(field, given)
+    if (field.type === 'constant_keyword' && field.params.value === undefined) this.#constant(field, given)
     this.put(field, given, into)
     for (const sub of field.fields.values()) this.#value(sub, value, into, dynamic)
     for (const target of field.copyTo) {
@@ -318,9 +336,9 @@ export class DocumentParser implements ValueParser {
     }
   }
   /** The first document sets the value of a `constant_keyword` without one. */
-  #constant(field: Field, value: unknown): Field {
-    this.#mapping.merge({ properties: { [field.path]: { type: 'constant_keyword', value: String(value) } } })
-    return this.#mapping.own(field.path)!
+  #constant(field: Field, value: unknown): void {
+    this.#additions ??= byName()
+    this.#additions[field.path] ??= { type: 'constant_keyword', value: String(value) }
   }
   put(field: Field, value: unknown, into: ParsedDocument): void {
     if (typeof value === 'number' && !this.#isExact && !Number.isSafeInteger(value) && Number.isInteger(value)) {

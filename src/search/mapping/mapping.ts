@@ -147,16 +147,24 @@ export class Mapping {
 
   /** Merges the definition in a request. If any part of it is rejected, nothing changes. */
   merge(json: unknown, isCreation = false): void {
-    const given = unwrapped(json)
+    this.tried(json, isCreation)
+    this.accept(json, isCreation)
+  }
+  /** A copy with the definition merged in. Its fields are not those of this mapping, so they must not get into a segment. */
+  tried(json: unknown, isCreation = false): Mapping {
     const trial = new Mapping(this.#analyzers, this.#formats, this.#limits)
     try {
       trial.#apply(this.toJson() as Json, true)
-      trial.#apply(given, isCreation)
+      trial.#apply(unwrapped(json), isCreation)
     } catch (error) {
       if (isCreation && error instanceof SearchError) throw mappingError(`Failed to parse mapping [_doc]: ${error.message}`, error)
       throw error
     }
-    this.#apply(given, isCreation)
+    return trial
+  }
+  /** Merges a definition that `tried` has taken. */
+  accept(json: unknown, isCreation = false): void {
+    this.#apply(unwrapped(json), isCreation)
     this.generation++
   }
   #apply(json: Json, isCreation: boolean): void {
@@ -265,7 +273,8 @@ export class Mapping {
   #checkChange(old: Field, changed: Field): void {
     if (old.type !== changed.type)
       throw illegalArgument(`mapper [${old.path}] cannot be changed from type [${old.type}] to [${changed.type}]`)
-    const changeable = fieldTypes[old.type].changeable ?? []
+    const isOpenConstant = old.type === 'constant_keyword' && old.params.value === undefined
+    const changeable = isOpenConstant ? ['meta', 'value'] : (fieldTypes[old.type].changeable ?? [])
     const conflicts = Object.keys(fieldTypes[old.type].defaults).filter(
       (key) => !changeable.includes(key) && jsonText(old.params[key]) !== jsonText(changed.params[key]),
     )
