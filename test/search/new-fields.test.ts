@@ -11,6 +11,7 @@ afterAll(() => server.stop())
 const mappings = {
   dynamic_templates: [
     { addresses: { match: 'ip', mapping: { type: 'ip' } } },
+    { raw: { match: 'raw', mapping: { type: 'object', enabled: false } } },
     { copied: { match: 'copied', mapping: { type: 'keyword', copy_to: 'ip' } } },
   ],
   properties: { kind: { type: 'constant_keyword' }, count: { type: 'long' } },
@@ -41,4 +42,23 @@ test('a document is found by the fields that it has added', async () => {
   expect(properties).toMatchObject({ kind: { value: 'first' }, ip: { type: 'ip' }, id: { type: 'long' } })
   const { body } = await server.call('GET', `/${index}/_count?q=kind:first AND ip:10.0.0.1 AND id:9007199254740993`)
   expect(body.count).toBe(1)
+})
+
+test.each([
+  ['{"a": [1, 2.5]}', 'mapper [a] cannot be changed from type [long] to [float]'],
+  ['{"a": [[1], [2.0]]}', 'mapper [a] cannot be changed from type [long] to [float]'],
+  ['{"a": [{"b": "x"}, {"b": 1}]}', 'mapper [a.b] cannot be changed from type [text] to [long]'],
+  ['{"a": 1, "a.b": 2}', "can't merge a non object mapping [a] with an object mapping"],
+])('the values of a new field must have one type: %s', async (document, reason) => {
+  expect(await written(document)).toMatchObject({ status: 400, error: { type: 'illegal_argument_exception', reason } })
+})
+
+test.each([
+  ['{"a": [1.0, null, 2.5]}', { a: { type: 'float' } }],
+  ['{"count": [1, 2.5, "3"]}', { count: { type: 'long' } }],
+  ['{"raw": {"a": [1, "x"]}}', { raw: { type: 'object', enabled: false } }],
+])('values that only seem to differ are taken: %s', async (document, added) => {
+  const { status, properties } = await written(document)
+  expect(status).toBe(201)
+  expect(properties).toEqual({ ...mappings.properties, ...added })
 })

@@ -35,6 +35,13 @@ const metadataFields = new Set([
 export const failedToParse = (cause: SearchError): SearchError =>
   new SearchError(400, 'mapper_parsing_exception', 'failed to parse', {}, cause)
 
+const typeConflict = (path: string, one: string, other: string): SearchError =>
+  illegalArgument(
+    one === 'object' || other === 'object'
+      ? `can't merge a non object mapping [${path}] with an object mapping`
+      : `mapper [${path}] cannot be changed from type [${one}] to [${other}]`,
+  )
+
 /** The source contains a number with more digits than a double has. */
 class InexactNumber extends Error {}
 
@@ -70,7 +77,10 @@ export class DocumentParser implements ValueParser {
   #nestedCount = 0
   /** New fields for the mapping. */
   #additions: Json | undefined
-  #addedCount = 0
+  /** Their types by path. */
+  readonly #addedTypes = new Map<string, unknown>()
+  /** The refusal for a new field whose values have different types. */
+  #conflict: SearchError | undefined
   #tokenCount: TokenCount | undefined
   readonly #scanner = new DocumentScanner(this)
   #members: Members | undefined
@@ -121,8 +131,8 @@ export class DocumentParser implements ValueParser {
     if (!this.#isStored || error instanceof InexactNumber) throw error
   }
   #begin(): void {
-    this.#additions = this.#tokenCount = undefined
-    this.#addedCount = 0
+    this.#additions = this.#tokenCount = this.#conflict = undefined
+    if (this.#addedTypes.size > 0) this.#addedTypes.clear()
     this.#nestedCount = 0
     this.#depth = 0
   }
@@ -166,6 +176,8 @@ export class DocumentParser implements ValueParser {
           this.#begin()
           this.#object(this.#mapping.root, detailed as Json, newDocument(), 'true')
         }
+        // Only now is it known whether `[1.0, 2.5]` has one type.
+        if (this.#conflict) this.#refuseUnlessStored(this.#conflict)
         const definition = { properties: this.#additions ?? {} }
         this.#mapping = this.#mapping.tried(definition)
         definitions.push(definition)
@@ -263,36 +275,24 @@ export class DocumentParser implements ValueParser {
     if (dynamic !== 'true' || value === null) return
     if (key.trim() === '') throw failedToParse(illegalArgument('field name cannot be an empty string'))
     if (Array.isArray(value)) {
-      const first = value.flat(Infinity).find((item) => item !== null)
-      if (first !== undefined) this.#unknown(mapper, key, first, into, dynamic)
-      // Later objects of the list may have other fields.
-      if (first !== null && typeof first === 'object')
-        for (const item of value.flat(Infinity)) this.#unknown(mapper, key, item, into, dynamic)
+      for (const item of value) this.#unknown(mapper, key, item, into, dynamic)
       return
     }
     const definition = dynamicField(this.#mapping, this.#formats, key, path, value)
     if (definition === undefined) return
-    if (definition.type !== 'object' && definition.type !== 'nested') {
-      this.#add(mapper, key, definition)
-      return
-    }
-    if (this.#at(path) === undefined) this.#add(mapper, key, definition)
+    this.#add(mapper, key, path, definition)
+    if ((definition.type !== 'object' && definition.type !== 'nested') || String(definition.enabled) === 'false') return
     const isNested = definition.type === 'nested'
     const inside = new ObjectField({ name: key, path, isNested })
     inside.dynamic = definition.dynamic as Dynamic | undefined
     this.#object(inside, value as Json, newDocument(), dynamic)
   }
-  #at(path: string): Json | undefined {
-    const parts = path.split('.')
-    let at: Json | undefined = this.#additions
-    for (const [index, part] of parts.entries()) {
-      const found = at?.[part] as Json | undefined
-      if (!found || index === parts.length - 1) return found
-      at = found.properties as Json | undefined
+  #add(mapper: ObjectField, key: string, path: string, definition: Json): void {
+    const earlier = this.#addedTypes.get(path)
+    if (earlier !== undefined) {
+      if (earlier !== definition.type) this.#conflict ??= typeConflict(path, String(earlier), String(definition.type))
+      return
     }
-    return undefined
-  }
-  #add(mapper: ObjectField, key: string, definition: Json): void {
     let at = (this.#additions ??= byName())
     let known: ObjectField | undefined = this.#mapping.root
     for (const part of mapper.path === '' ? [] : mapper.path.split('.')) {
@@ -303,10 +303,9 @@ export class DocumentParser implements ValueParser {
     }
     if (at[key] !== undefined) return
     const { fieldCount, fieldsMax } = this.#mapping
-    if (fieldCount + ++this.#addedCount > fieldsMax)
-      throw failedToParse(
-        illegalArgument(`Limit of total fields [${fieldsMax}] has been exceeded while adding new fields [${this.#addedCount}]`),
-      )
+    const { size } = this.#addedTypes.set(path, definition.type)
+    if (fieldCount + size > fieldsMax)
+      throw failedToParse(illegalArgument(`Limit of total fields [${fieldsMax}] has been exceeded while adding new fields [${size}]`))
     at[key] = definition
   }
 
