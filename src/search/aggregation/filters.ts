@@ -7,13 +7,9 @@ import { scoreAt } from '../query/matches.ts'
 import { documentCount, inside, needField, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { fieldFor } from './value-source.ts'
 
-/** A compiled query for each index, and its matches for each segment. */
 function matching(groups: readonly Group[], query: unknown): Group[] {
-  const compiled = new Map(groups.map(({ context }) => [context, undefined as ReturnType<Group['context']['compile']> | undefined]))
   return groups.map((group) => {
-    let one = compiled.get(group.context)
-    if (!one) compiled.set(group.context, (one = group.context.compile(query)))
-    const { bits } = group.context.found(one, group.view)
+    const bits = group.context.filtered(query, group.view)
     return { ...group, documents: group.documents.filter((document) => hasBit(bits, document)) }
   })
 }

@@ -1,5 +1,6 @@
 /** The information that the compilation of a query needs: the index, its fields, and the segments to search. */
 import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
+import type { Bits } from '../engine/bits.ts'
 import type { Searcher, SegmentView } from '../engine/searcher.ts'
 import { ordinalOf } from '../engine/terms.ts'
 import type { Field } from '../mapping/field.ts'
@@ -36,6 +37,7 @@ export class QueryContext {
   /** The whole query, for highlighting. */
   topQuery: Query | undefined
   readonly #found = new WeakMap<Query, Map<SegmentView, Matches>>()
+  readonly #filters = new Map<unknown, { query: Query; bits: Map<SegmentView, Bits> }>()
   /** Those of the outermost query that is being compiled. */
   clauses = new ClauseCount()
   #depth = 0
@@ -77,6 +79,14 @@ export class QueryContext {
     let found = byView.get(view)
     if (!found) byView.set(view, (found = query.run(view)))
     return found
+  }
+  /** The documents that a filter of the request matches. Each bucket asks again, so it runs at most once for each segment. */
+  filtered(json: unknown, view: SegmentView): Bits {
+    let filter = this.#filters.get(json)
+    if (!filter) this.#filters.set(json, (filter = { query: this.compile(json), bits: new Map() }))
+    let bits = filter.bits.get(view)
+    if (!bits) filter.bits.set(view, (bits = filter.query.run(view).bits))
+    return bits
   }
   field(path: string): Field | undefined {
     return this.index.mapping.field(path)

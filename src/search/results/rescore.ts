@@ -1,8 +1,8 @@
 /** `rescore`: applies a second, more expensive query to the first hits. */
 import { illegalArgument, parsingError } from '../api/errors.ts'
 import { hasBit } from '../engine/bits.ts'
-import type { Json } from '../query/context.ts'
-import { scoreAt } from '../query/matches.ts'
+import type { Json, QueryContext } from '../query/context.ts'
+import { scoreAt, type Query } from '../query/matches.ts'
 import type { SearchRequest } from './search-request.ts'
 import type { Hit } from './top-hits.ts'
 
@@ -15,8 +15,11 @@ export function rescored(hits: readonly Hit[], steps: readonly Json[], request: 
     if (!options?.rescore_query) throw parsingError('missing rescore type')
     const weight = Number(options.query_weight ?? 1)
     const second = Number(options.rescore_query_weight ?? 1)
+    const queries = new Map<QueryContext, Query>()
     const first = sorted.slice(0, window).map((hit): Hit => {
-      const found = hit.context.compile(options.rescore_query).run(hit.view)
+      const { context, view } = hit
+      if (!queries.has(context)) queries.set(context, context.compile(options.rescore_query))
+      const found = context.found(queries.get(context)!, view)
       const own = Math.fround(hit.score * weight)
       if (!hasBit(found.bits, hit.document)) return { ...hit, score: own, values: [own] }
       const score = Math.fround(combined(String(options.score_mode ?? 'total'), own, Math.fround(scoreAt(found, hit.document) * second)))
