@@ -26,9 +26,9 @@ const aggregators: Readonly<Record<string, Aggregator>> = {
   ...filterAggregations,
   ...compositeAggregations,
 }
-export function aggregate(body: Json, groups: readonly Group[], run: Omit<Run, 'aggregate'>): Json {
+export function aggregate(aggregations: readonly Aggregation[], groups: readonly Group[], run: Omit<Run, 'aggregate'>): Json {
   const types = new WeakMap<object, string>()
-  const found = results(read(body, run.request.text), groups, {
+  const found = results(aggregations, groups, {
     ...run,
     aggregate: results,
     buckets: { count: 0 },
@@ -57,7 +57,8 @@ function withMeta(body: Json, meta: unknown): Json {
   return Object.assign(body, { meta }, own)
 }
 
-function read(body: Json, text: string): Aggregation[] {
+/** `text`: the whole request, for the places of errors. */
+export function readAggregations(body: Json, text: string): Aggregation[] {
   return Object.entries(body).map(([name, given]) => {
     if (/[[\]>]/.test(name))
       throw parsingError(
@@ -84,7 +85,7 @@ function read(body: Json, text: string): Aggregation[] {
       )
     }
     const subs = (aggs ?? aggregations) as Json | undefined
-    return { name, kind, body: (kinds[kind] ?? {}) as Json, subs: subs ? read(subs, text) : [], meta }
+    return { name, kind, body: (kinds[kind] ?? {}) as Json, subs: subs ? readAggregations(subs, text) : [], meta }
   })
 }
 

@@ -21,10 +21,10 @@ interface KeySource {
   read(value: unknown): Key
 }
 
-function keySource(name: string, kind: string, body: Json, run: Run, all: readonly Group[]): KeySource {
+function keySource(name: string, kind: string, body: Json, run: Run): KeySource {
   const isDescending = String(body.order ?? 'asc').toLowerCase() === 'desc'
   const keepsMissing = String(body.missing_bucket) === 'true'
-  const source = sourceOf({ kind, body }, all, run)
+  const source = sourceOf({ kind, body }, run)
   const type = source.field?.type ?? ''
   let change = (key: TermsKey): TermsKey => key
   let shown = (key: Key): unknown =>
@@ -103,7 +103,7 @@ export const compositeAggregations: Readonly<Record<string, Aggregator>> = {
     const all = (sources as Json[]).map((one) => {
       const [name, definition] = Object.entries(one)[0]
       const [kind, body] = Object.entries(definition as Json)[0]
-      return keySource(name, kind, (body ?? {}) as Json, run, groups)
+      return keySource(name, kind, (body ?? {}) as Json, run)
     })
     const names = all.map(({ name }) => name)
     const repeated = names.find((name, index) => names.indexOf(name) !== index)

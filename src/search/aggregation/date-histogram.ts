@@ -131,9 +131,7 @@ export function roundingOf(body: Json, run: Run, name: string): Rounding {
 
 const dateHistogram: Aggregator = (aggregation, groups, run) => {
   const { body, subs } = aggregation
-  const source = sourceOf(aggregation, groups, run)
-  if (source.field && (source.field.storage === 'terms' || source.field.type === 'boolean'))
-    throw illegalArgument(`Field [${source.path}] of type [${source.field.type}] is not supported for aggregation [date_histogram]`)
+  const source = sourceOf(aggregation, run)
   const round = roundingOf(body, run, aggregation.name)
   const minCount = Number(body.min_doc_count ?? 0)
   const extended = boundsOf(body.extended_bounds, source, run, aggregation)
@@ -168,7 +166,7 @@ const automatic: readonly (readonly [string, string, readonly number[]])[] = [
 const autoDateHistogram: Aggregator = (aggregation, groups, run) => {
   const { body } = aggregation
   const wanted = Number(body.buckets ?? 10)
-  const source = sourceOf(aggregation, groups, run)
+  const source = sourceOf(aggregation, run)
   const least = String(body.minimum_interval ?? 'second')
   const from = automatic.findIndex(([name]) => name === least)
   if (from === -1) throw illegalArgument(`minimum_interval must be one of [year, month, day, hour, minute, second]`)
@@ -222,7 +220,7 @@ const autoDateHistogram: Aggregator = (aggregation, groups, run) => {
 
 /** As many buckets as requested, with bounds between clusters of values. */
 const variableWidth: Aggregator = (aggregation, groups, run) => {
-  const source = sourceOf(aggregation, groups, run)
+  const source = sourceOf(aggregation, run)
   const wanted = Number(aggregation.body.buckets ?? 10)
   const values: { value: number; place: number; group: number }[] = []
   eachNumber(groups, source, (value, place, group) => values.push({ value, place, group }))

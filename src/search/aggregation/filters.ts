@@ -5,7 +5,6 @@ import type { Json } from '../query/context.ts'
 import { documentsOf, parentOf } from '../query/nested-query.ts'
 import { scoreAt } from '../query/matches.ts'
 import { documentCount, inside, needField, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
-import { fieldFor } from './value-source.ts'
 
 function matching(groups: readonly Group[], query: unknown): Group[] {
   return groups.map((group) => {
@@ -95,7 +94,6 @@ export const filterAggregations: Readonly<Record<string, Aggregator>> = {
   },
   missing: (aggregation, groups, run) => {
     const path = needField(aggregation)
-    fieldFor(groups, run, path)
     const isStandIn = aggregation.body.missing !== undefined
     const lacking = groups.map((group) => {
       const part = group.view.segment.part(group.context.field(path)?.path ?? path)

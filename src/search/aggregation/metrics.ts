@@ -5,6 +5,7 @@ import { double, jsonText } from '../api/json-text.ts'
 import { hasBit, newBits, setBit } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
 import { scoreAt } from '../query/matches.ts'
+import { columnField } from '../results/field-values.ts'
 import { hitBody } from '../results/hit-body.ts'
 import { nestedHit } from '../results/nested-hits.ts'
 import { searchRequest } from '../results/search-request.ts'
@@ -41,12 +42,6 @@ export function statisticsOf(each: (take: (value: number) => void) => void): Sta
   })
   return found
 }
-function numericSource(aggregation: Aggregation, groups: readonly Group[], run: Run): Source {
-  const source = sourceOf(aggregation, groups, run)
-  if (source.field && source.field.storage !== 'numbers')
-    throw illegalArgument(`Field [${source.path}] of type [${source.field.type}] is not supported for aggregation [${aggregation.kind}]`)
-  return source
-}
 const textOf = (source: Source, value: number): Json => {
   const isText =
     source.field?.type === 'date' || source.field?.type === 'date_nanos' || source.field?.type === 'boolean' || source.hasFormat
@@ -58,7 +53,7 @@ const textOf = (source: Source, value: number): Json => {
 const single =
   (pick: (statistics: Statistics) => number | null): Aggregator =>
   (aggregation, groups, run) => {
-    const source = numericSource(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const value = pick(statisticsOf((take) => eachNumber(groups, source, take)))
     return { type: aggregation.kind, body: { value: double(value), ...(value !== null && textOf(source, value)) } }
   }
@@ -119,18 +114,27 @@ export function extendedStats(found: Statistics, sigma = 2): Json {
   }
 }
 
+/** Calls `take` with the numbers of the indices in which the field has numbers. Returns the groups of the other indices. */
+function takeNumbers(aggregation: Aggregation, groups: readonly Group[], run: Run, take: (value: number) => void): Group[] {
+  const path = needField(aggregation)
+  const contexts = run.contexts.filter(({ index }) => /numbers|pairs/.test(columnField(index, path)?.storage ?? ''))
+  if (contexts.length === 0) return [...groups]
+  const numeric = new Set(contexts)
+  const hasTerms = ({ context }: Group): boolean => !numeric.has(context) && context.field(path) !== undefined
+  eachNumber(
+    groups.filter((group) => !hasTerms(group)),
+    sourceOf(aggregation, { ...run, contexts }),
+    take,
+  )
+  return groups.filter(hasTerms)
+}
+
 /** Exact. Elasticsearch estimates from 3,000 values on. */
 function cardinality(aggregation: Aggregation, groups: readonly Group[], run: Run): number {
   const path = needField(aggregation)
-  const field = fieldFor(groups, run, path)
   const missing = aggregation.body.missing
   const values = new Set<unknown>()
-  if (field && field.storage !== 'terms') {
-    const source = sourceOf(aggregation, groups, run)
-    eachNumber(groups, source, (value) => values.add(value))
-    return values.size
-  }
-  for (const { view, documents, context } of groups) {
+  for (const { view, documents, context } of takeNumbers(aggregation, groups, run, (value) => values.add(value))) {
     const part = view.segment.part(context.field(path)?.path ?? path)
     if (!part || part.kind !== 'terms') {
       if (missing !== undefined && documents.length > 0) values.add(String(missing))
@@ -152,13 +156,8 @@ function cardinality(aggregation: Aggregation, groups: readonly Group[], run: Ru
 
 function valueCount(aggregation: Aggregation, groups: readonly Group[], run: Run): number {
   const path = needField(aggregation)
-  const field = fieldFor(groups, run, path)
   let count = 0
-  if (field && field.storage !== 'terms') {
-    eachNumber(groups, sourceOf(aggregation, groups, run), () => count++)
-    return count
-  }
-  for (const { view, documents, context } of groups) {
+  for (const { view, documents, context } of takeNumbers(aggregation, groups, run, () => count++)) {
     const part = view.segment.part(context.field(path)?.path ?? path)
     for (const document of documents) {
       const has =
@@ -223,7 +222,7 @@ export const metricAggregations: Readonly<Record<string, Aggregator>> = {
   min: single(({ count, min }) => (count === 0 ? null : min)),
   max: single(({ count, max }) => (count === 0 ? null : max)),
   stats: (aggregation, groups, run) => {
-    const source = numericSource(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     return {
       type: 'stats',
       body: statsBody(
@@ -241,7 +240,7 @@ export const metricAggregations: Readonly<Record<string, Aggregator>> = {
         : illegalArgument(`[sigma] must be greater than or equal to 0. Found [${jsonText(double(sigma))}] in [${aggregation.name}]`)
       throw contentError(`[${line}:${col}] [extended_stats] failed to parse field [sigma]`, reason)
     }
-    const source = numericSource(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const found = statisticsOf((take) => eachNumber(groups, source, take))
     return { type: 'extended_stats', body: { ...statsBody(source, found), ...extendedStats(found, sigma) } }
   },
@@ -255,8 +254,8 @@ export const metricAggregations: Readonly<Record<string, Aggregator>> = {
   weighted_avg: (aggregation, groups, run) => {
     const { value, weight } = aggregation.body as { value?: Json; weight?: Json }
     if (!value || !weight) throw parsingError('[weighted_avg] needs [value] and [weight]')
-    const valueSource = sourceOf({ kind: 'weighted_avg', body: value }, groups, run)
-    const weightSource = sourceOf({ kind: 'weighted_avg', body: weight }, groups, run)
+    const valueSource = sourceOf({ kind: 'weighted_avg', body: value }, run)
+    const weightSource = sourceOf({ kind: 'weighted_avg', body: weight }, run)
     let sum = 0
     let weights = 0
     for (const group of groups) {
@@ -296,7 +295,7 @@ export const metricAggregations: Readonly<Record<string, Aggregator>> = {
   },
   string_stats: (aggregation, groups, run) => {
     const path = needField(aggregation)
-    const field = fieldFor(groups, run, path)
+    const field = fieldFor(run, path)
     const lengths: number[] = []
     const letters = new Map<string, number>()
     for (const { view, documents } of groups) {

@@ -2,7 +2,7 @@
 import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
 import { double, jsonText } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
-import type { Aggregation, Aggregator, Group, Run } from './aggregation.ts'
+import type { Aggregation, Aggregator, Group } from './aggregation.ts'
 import { FloatList } from '../engine/int-list.ts'
 import { eachNumber, sourceOf, type Source } from './value-source.ts'
 
@@ -68,7 +68,7 @@ function checkSettings({ body, name }: Aggregation): { isHdr: boolean; digits: n
 export const percentileAggregations: Readonly<Record<string, Aggregator>> = {
   percentiles: (aggregation, groups, run) => {
     const { isHdr, digits } = checkSettings(aggregation)
-    const source = numbersOnly(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const given = aggregation.body.percents
     if (given !== undefined && (!Array.isArray(given) || given.length === 0))
       throw illegalArgument(`[percents] must not be empty: [${aggregation.name}]`)
@@ -98,7 +98,7 @@ export const percentileAggregations: Readonly<Record<string, Aggregator>> = {
   },
   percentile_ranks: (aggregation, groups, run) => {
     const { isHdr } = checkSettings(aggregation)
-    const source = numbersOnly(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const sorted = sortedValues(groups, source)
     const wanted = ((aggregation.body.values as number[] | undefined) ?? []).map(Number).sort((a, b) => a - b)
     if (wanted.length === 0) throw illegalArgument(`[values] must not be an empty array: [${aggregation.name}]`)
@@ -114,16 +114,10 @@ export const percentileAggregations: Readonly<Record<string, Aggregator>> = {
     const compression = aggregation.body.compression
     if (compression !== undefined && Number(compression) <= 0)
       throw illegalArgument(`[compression] must be greater than 0. Found [${keyText(Number(compression))}] in [${aggregation.name}]`)
-    const sorted = sortedValues(groups, numbersOnly(aggregation, groups, run))
+    const sorted = sortedValues(groups, sourceOf(aggregation, run))
     if (sorted.length === 0) return { type: 'median_absolute_deviation', body: { value: null } }
     const median = quantile(sorted, 0.5)
     const distances = sorted.map((value) => Math.abs(value - median)).sort()
     return { type: 'median_absolute_deviation', body: { value: double(quantile(distances, 0.5)) } }
   },
-}
-function numbersOnly(aggregation: Aggregation, groups: readonly Group[], run: Run): Source {
-  const source = sourceOf(aggregation, groups, run)
-  if (source.field && source.field.storage !== 'numbers')
-    throw illegalArgument(`Field [${source.path}] of type [${source.field.type}] is not supported for aggregation [${aggregation.kind}]`)
-  return source
 }

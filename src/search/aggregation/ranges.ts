@@ -63,7 +63,7 @@ const keyOf = ({ key }: Json): { key?: string } => (key === undefined ? {} : { k
 
 export const rangeAggregations: Readonly<Record<string, Aggregator>> = {
   range: (aggregation, groups, run) => {
-    const source = sourceOf(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const isDate = source.field?.type.startsWith('date') === true
     const isFloat = source.field?.type === 'float' || source.field?.type === 'half_float'
     const ranges = given(aggregation).map((range): Range => {
@@ -87,7 +87,7 @@ export const rangeAggregations: Readonly<Record<string, Aggregator>> = {
     return { type: 'range', body }
   },
   date_range: (aggregation, groups, run) => {
-    const source = sourceOf(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const { format, time_zone } = aggregation.body
     const text = (value: number): string =>
       source.field
@@ -109,7 +109,7 @@ export const rangeAggregations: Readonly<Record<string, Aggregator>> = {
     return { type: 'date_range', body: rangesBody(aggregation, ranges, groups, run, (take) => eachNumber(groups, source, take)) }
   },
   geo_distance: (aggregation, groups, run) => {
-    const source = sourceOf(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const origin = placeOf(aggregation.body.origin)
     const unit = metresIn(String(aggregation.body.unit ?? 'm'))
     const ranges = given(aggregation).map((range): Range => ({
@@ -133,7 +133,7 @@ export const rangeAggregations: Readonly<Record<string, Aggregator>> = {
     return { type: 'geo_distance', body }
   },
   ip_range: (aggregation, groups, run) => {
-    const source = sourceOf(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const ranges = given(aggregation).map((range) => {
       const mask = range.mask === undefined ? undefined : blockBounds(String(range.mask))
       if (range.mask !== undefined && !mask) throw illegalArgument(`Expected [ip/prefix] but was [${String(range.mask)}]`)

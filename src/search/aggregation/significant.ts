@@ -67,7 +67,7 @@ const significantOptions =
 
 export const significantAggregations: Readonly<Record<string, Aggregator>> = {
   significant_terms: (aggregation, groups, run) => {
-    const source = sourceOf(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const all = background(run, aggregation.body.background_filter)
     const unknown = Object.keys(aggregation.body).find((key) => !significantOptions.includes(key))
     if (unknown !== undefined) {

@@ -230,9 +230,7 @@ export function sortBuckets<T extends { key: Key; count: number; body?: Json }>(
 
 const terms: Aggregator = (aggregation, groups, run) => {
   const { body, subs } = aggregation
-  const source = sourceOf(aggregation, groups, run)
-  if (source.field?.storage === 'pairs')
-    throw illegalArgument(`Field [${source.path}] of type [${source.field.type}] is not supported for aggregation [terms]`)
+  const source = sourceOf(aggregation, run)
   const size = Number(body.size ?? 10)
   if (size <= 0) throw illegalArgument(`[size] must be greater than 0. Found [${size}] in [${aggregation.name}]`)
   const minCount = Number(body.min_doc_count ?? 1)
@@ -291,7 +289,7 @@ function addEmpty(buckets: ValueBucket[], contexts: readonly QueryContext[], sou
 export const termsAggregations: Readonly<Record<string, Aggregator>> = {
   terms,
   rare_terms: (aggregation, groups, run) => {
-    const source = sourceOf(aggregation, groups, run)
+    const source = sourceOf(aggregation, run)
     const max = Number(aggregation.body.max_doc_count ?? 1)
     if (max < 1) throw illegalArgument(`[max_doc_count] must be greater than 0.Found [${max}] in [${aggregation.name}]`)
     if (max > 100) throw illegalArgument(`[max_doc_count] must be smaller than 100 in [${aggregation.name}]`)
@@ -314,7 +312,7 @@ export const termsAggregations: Readonly<Record<string, Aggregator>> = {
     const fields = (aggregation.body.terms as Json[] | undefined) ?? []
     if (fields.length < 2) throw parsingError('The [terms] parameter in the aggregation [multi_terms] must contain at least two fields')
     const { size = 10, order } = aggregation.body
-    const sources = fields.map((body) => sourceOf({ kind: 'multi_terms', body }, groups, run))
+    const sources = fields.map((body) => sourceOf({ kind: 'multi_terms', body }, run))
     interface Found {
       key: string
       parts: Key[]

@@ -1,5 +1,5 @@
 /** Reads the values for an aggregation from a field, with a replacement for missing ones. */
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument, SearchError } from '../api/errors.ts'
 import { parseDateMath } from '../dates/date-math.ts'
 import { dateValue } from '../mapping/values.ts'
 import type { NumbersPart } from '../engine/parts.ts'
@@ -19,24 +19,14 @@ export interface Source {
   readonly missing: number | undefined
 }
 
-export function fieldFor(groups: readonly Group[], run: Run, path: string): Field | undefined {
-  let found: Field | undefined
+/** The field of the first index that has it. Buckets cannot have both texts and numbers as keys. */
+export function fieldFor(run: Run, path: string): Field | undefined {
   if (path === '_index') return undefined
-  for (const context of run.contexts.length > 0 ? run.contexts : groups.map((group) => group.context)) {
-    const field = columnField(context.index, path)
-    if (
-      field &&
-      found &&
-      found.type !== field.type &&
-      (found.storage === 'terms') !== (field.storage === 'terms') &&
-      field.storage !== 'pairs'
-    )
-      throw illegalArgument(
-        `Failed trying to format bytes as UTF8: the field [${path}] has types [${found.type}] and [${field.type}] in different indices`,
-      )
-    found ??= field
-  }
-  return found
+  const [first, ...others] = run.contexts.flatMap(({ index }) => columnField(index, path) ?? [])
+  const other = others.find((field) => (field.storage === 'numbers') !== (first.storage === 'numbers'))
+  if (!other) return first
+  const reason = `the field [${path}] has the types [${first.type}] and [${other.type}] in different indices. Search indices of one type`
+  throw new SearchError(500, 'search_phase_execution_exception', '', {}, new SearchError(500, 'aggregation_execution_exception', reason))
 }
 const valueTypes: Readonly<Record<string, string>> = {
   boolean: 'boolean',
@@ -57,13 +47,8 @@ function unmappedField(path: string, { value_type }: Json, run: Run): Field | un
   if (type === 'date') field.dateFormat = run.node.indices.tools.formats.get(String(defaults.format))
   return field
 }
-export function sourceOf(
-  aggregation: Pick<Aggregation, 'kind' | 'body'>,
-  groups: readonly Group[],
-  run: Run,
-  path = needField(aggregation as Aggregation),
-): Source {
-  const field = fieldFor(groups, run, path) ?? unmappedField(path, aggregation.body, run)
+export function sourceOf(aggregation: Pick<Aggregation, 'kind' | 'body'>, run: Run, path = needField(aggregation as Aggregation)): Source {
+  const field = fieldFor(run, path) ?? unmappedField(path, aggregation.body, run)
   const formats = run.node.indices.tools.formats
   const { format, time_zone, missing } = aggregation.body as Json
   const zone = time_zone === undefined ? undefined : String(time_zone)

@@ -53,8 +53,9 @@ export class ShardError extends SearchError {
   readonly index: string
   readonly node: string
 
-  constructor(cause: SearchError, index: string, node: string) {
-    super(cause.status, 'search_phase_execution_exception', 'all shards failed')
+  /** `isPartial`: other shards could answer, but the request wants all or none. */
+  constructor(cause: SearchError, index: string, node: string, isPartial = false) {
+    super(cause.status, 'search_phase_execution_exception', isPartial ? 'Partial shards failure' : 'all shards failed')
     this.cause_ = cause
     this.index = index
     this.node = node

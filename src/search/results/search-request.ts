@@ -45,6 +45,8 @@ export interface SearchRequest {
   /** Accepted without effect: Elasticsearch would cache the result. */
   readonly isCacheable: boolean
   readonly ignoresUnavailable: boolean
+  /** Whether the other indices answer if one fails. */
+  readonly allowsPartial: boolean
   readonly batchedReduceSize: number | undefined
 }
 
@@ -180,6 +182,7 @@ export function searchRequest(body: Json, text: string, request?: ApiRequest): S
     scriptFields: Object.keys((body.script_fields ?? {}) as Json).length,
     totalAsInt: request?.flag('rest_total_hits_as_int') ?? false,
     ignoresUnavailable: request?.flag('ignore_unavailable') ?? false,
+    allowsPartial: request?.flag('allow_partial_search_results', true) ?? true,
     batchedReduceSize: request?.int('batched_reduce_size'),
     isCacheable: size === 0 && request?.text('request_cache') !== 'false',
     isPrefiltered: request?.text('pre_filter_shard_size') !== undefined,

@@ -1,6 +1,7 @@
 /** Searches several indices and builds the response. */
-import { aggregate } from '../aggregation/aggregate.ts'
+import { aggregate, readAggregations } from '../aggregation/aggregate.ts'
 import type { Group } from '../aggregation/aggregation.ts'
+import { checkIndex } from '../aggregation/index-check.ts'
 import { illegalArgument, SearchError, ShardError } from '../api/errors.ts'
 import { double } from '../api/json-text.ts'
 import { and, countBits, MemberLists, membersOf, newBits, setBit, type Bits } from '../engine/bits.ts'
@@ -74,6 +75,7 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
   const started = node.clock.monotonic()
   const orders = request.sort.length > 0 ? request.sort : defaultSort
   const isScored = needsScores(request, orders)
+  const asked = request.aggregations && readAggregations(request.aggregations, request.text)
   const failures: { index: Index; error: SearchError }[] = []
   const shards: Shard[] = []
   for (const [rank, target] of targets.entries()) {
@@ -81,7 +83,10 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
     if (request.isCacheable) target.index.counts.cacheable++
     try {
       checkLimits(target.index, request, options.isScroll === true)
-      shards.push(prepare(node, target, request, orders, { isScored, rank }))
+      const shard = prepare(node, target, request, orders, { isScored, rank })
+      // With a context of its own, so that hits do not list the named queries of filters.
+      if (asked) checkIndex(contextOf(node, target, request, false), asked)
+      shards.push(shard)
     } catch (error) {
       if (!(error instanceof SearchError) || isOfRequest(error)) throw error
       failures.push({ index: target.index, error })
@@ -160,9 +165,9 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
       shards.splice(shards.indexOf(shard), 1)
     }
   }
-  if (failures.length > 0 && shards.length === 0) {
+  if (failures.length > 0 && (shards.length === 0 || !request.allowsPartial)) {
     const [{ index, error }] = failures
-    throw new ShardError(error, index.name, node.id)
+    throw new ShardError(error, index.name, node.id, shards.length > 0)
   }
   const sorters = shards[0]?.sorters ?? []
   let hits = mergeHits(lists, sorters, request.collapse || request.rescore.length > 0 ? Infinity : wanted)
@@ -197,8 +202,8 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
   const batch = request.batchedReduceSize
   const last = page.at(-1)
   const profiles = request.profile ? new Map<string, AggregationProfile>() : undefined
-  const aggregations = request.aggregations
-    ? aggregated(request.aggregations, groups.flat(), {
+  const aggregations = asked
+    ? aggregated(asked, groups.flat(), {
         node,
         request,
         typedKeys: options.typedKeys === true,
@@ -330,14 +335,8 @@ const needsScores = (request: SearchRequest, orders: readonly SortOrder[]): bool
   (request.size > 0 && orders.some(({ path }) => path === '_score')) ||
   [request.query, request.postFilter, request.aggregations, request.collapse].some(hasScoringKey)
 
-function prepare(
-  node: SearchNode,
-  { index, searcher, filter }: Target,
-  request: SearchRequest,
-  orders: readonly SortOrder[],
-  { isScored, rank }: { isScored: boolean; rank: number },
-): Shard {
-  const context = queryContext({
+function contextOf(node: SearchNode, { index, searcher }: Target, request: SearchRequest, isScored: boolean): QueryContext {
+  return queryContext({
     index,
     searcher,
     now: node.clock.now(),
@@ -350,6 +349,16 @@ function prepare(
       return found && parseJson(found.source)
     },
   })
+}
+function prepare(
+  node: SearchNode,
+  target: Target,
+  request: SearchRequest,
+  orders: readonly SortOrder[],
+  { isScored, rank }: { isScored: boolean; rank: number },
+): Shard {
+  const { index, filter } = target
+  const context = contextOf(node, target, request, isScored)
   const asked =
     request.query === undefined || request.query === null ? constant(1, (view) => view.visible) : compiled(context, request.query)
   context.topQuery = asked

@@ -207,7 +207,7 @@ function msearch(node: SearchNode, request: ApiRequest): Answer {
     const unknown = Object.keys(header).find((key) => !known.includes(key))
     if (unknown !== undefined) throw illegalArgument(`key [${unknown}] is not supported in the metadata section`)
     const params = new Map([...request.params].filter(([name]) => name !== 'typed_keys' && name !== 'rest_total_hits_as_int'))
-    for (const name of ['allow_no_indices', 'expand_wildcards', 'ignore_unavailable', 'search_type'])
+    for (const name of ['allow_no_indices', 'expand_wildcards', 'ignore_unavailable', 'search_type', 'allow_partial_search_results'])
       if (header[name] !== undefined) params.set(name, listOf(header[name]).join(','))
     const index = header.index ?? header.indices
     if (index !== undefined) params.set('index', listOf(index).join(','))
@@ -221,6 +221,7 @@ function one(node: SearchNode, outer: ApiRequest, parts: ConstructorParameters<t
   const request = new (outer.constructor as typeof ApiRequest)(parts)
   const options = optionsOf(outer)
   let requested = searchRequest(request.json() ?? {}, request.bodyText())
+  requested = { ...requested, allowsPartial: request.flag('allow_partial_search_results', true) }
   if (options.totalAsInt) requested = withExactTotal(requested)
   try {
     if (requested.pit) return { ...atPointInTime(node, request, requested, options), status: 200 }
