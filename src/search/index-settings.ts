@@ -1,6 +1,7 @@
 /** The settings of an index as a flat table of strings, whatever form the request had. */
 import { byName } from './names.ts'
 import { illegalArgument } from './api/errors.ts'
+import { checkSettingName } from './setting-names.ts'
 import { millisecondsOf } from './units.ts'
 
 export type FlatSettings = Record<string, string | string[] | null>
@@ -44,10 +45,12 @@ export function nestedSettings(flat: Readonly<FlatSettings>): Record<string, unk
   return nested
 }
 
-/** Refuses a value that would switch off a limit or the refreshes without a word. */
+/** Refuses an unknown name, and a value that would switch off a limit or the refreshes without a word. */
 export function checkSettings(settings: FlatSettings): void {
   for (const [name, value] of Object.entries(settings)) {
+    // Any name can be reset, because an index may have a setting that this release does not know.
     if (value === null) continue
+    checkSettingName(name)
     if (name === 'index.refresh_interval') millisecondsOf(value, name)
     if (/^index\.(?:number_of_\w+|max_\w+|mapping\.\w+\.limit)$/.test(name) && !/^\d+$/.test(String(value)))
       throw illegalArgument(`Failed to parse value [${String(value)}] for setting [${name}]`)

@@ -87,3 +87,31 @@ test('a histogram ends although its steps are beyond 2^53', async () => {
   const { aggregations } = await search({ aggs: { a: { histogram: { field: long, interval: 1, offset: 1e18 } } } })
   expect(aggregations.a.buckets).toMatchObject([{ doc_count: 1 }])
 })
+
+test.each([
+  ['/misspelt', { settings: { number_of_shard: 1 } }, 'unknown setting [index.number_of_shard] did you mean [index.number_of_shards]?'],
+  [`/${long}/_settings`, { 'mapping.total_field.limit': 5 }, 'did you mean [index.mapping.total_fields.limit]?'],
+  ['/_template/t', { index_patterns: ['none'], settings: { nonsense: 1 } }, 'unknown setting [index.nonsense]'],
+])('PUT %s refuses an unknown setting', async (path, body, reason) => {
+  expect((await server.call('PUT', path, body)).body).toMatchObject({ status: 400, error: { reason: expect.stringContaining(reason) } })
+})
+
+test('settings of plugins and of later releases are accepted', async () => {
+  const names = `lifecycle.prefer_ilm mode codec mapping.total_fields.ignore_dynamic_beyond_limit mapping.source.mode sort.field knn
+    routing.allocation.require.box plugins.index_state_management.rollover_alias search.slowlog.threshold.query.warn`.split(/\s+/)
+  expect((await server.call('PUT', '/later', { settings: Object.fromEntries(names.map((name) => [name, 'x'])) })).status).toBe(200)
+})
+
+test('an unknown option of an aggregation is refused, also below no bucket', async () => {
+  const { error } = await search({ aggs: { a: { terms: { field: 'none' }, aggs: { b: { terms: { field: long, sise: 1 } } } } } })
+  expect(error).toMatchObject({ type: 'x_content_parse_exception', reason: expect.stringContaining('[sise] did you mean [size]?') })
+})
+
+test('too many tokens and too large a page of buckets have the status of Elasticsearch', async () => {
+  const { body } = await server.call('POST', '/_analyze', { text: words(10_001, ' ') })
+  expect(body).toMatchObject({ status: 500, error: { type: 'illegal_state_exception' } })
+  expect(await search({ aggs: { a: { composite: { size: 70_000, sources: [{ b: { terms: { field: long } } }] } } } })).toMatchObject({
+    status: 503,
+    error: { root_cause: [{ type: 'too_many_buckets_exception', max_buckets: 65_536 }] },
+  })
+})

@@ -9,6 +9,7 @@ import { dateAggregations } from './date-histogram.ts'
 import { filterAggregations } from './filters.ts'
 import { histogramAggregations } from './histogram.ts'
 import { metricAggregations } from './metrics.ts'
+import { checkAggregationOptions } from './options.ts'
 import { percentileAggregations } from './percentiles.ts'
 import { isPipeline, parentPipeline, pipelineNames, refuseAtTop, siblingPipeline } from './pipelines.ts'
 import { rangeAggregations } from './ranges.ts'
@@ -85,7 +86,9 @@ export function readAggregations(body: Json, text: string): Aggregation[] {
       )
     }
     const subs = (aggs ?? aggregations) as Json | undefined
-    return { name, kind, body: (kinds[kind] ?? {}) as Json, subs: subs ? readAggregations(subs, text) : [], meta }
+    const options = (kinds[kind] ?? {}) as Json
+    checkAggregationOptions(kind, options, text)
+    return { name, kind, body: options, subs: subs ? readAggregations(subs, text) : [], meta }
   })
 }
 

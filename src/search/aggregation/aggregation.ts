@@ -44,7 +44,7 @@ export interface Result {
 /** Runs one aggregation. `inside` runs those below its buckets. */
 export type Aggregator = (aggregation: Aggregation, groups: readonly Group[], run: Run) => Result
 
-const bucketsMax = 65_535
+const bucketsMax = 65_536
 /** These aggregations are only allowed at the top level, or below one whose single bucket contains all documents. */
 const passing = ['nested', 'filter', 'reverse_nested']
 
@@ -58,20 +58,19 @@ export function inside(aggregation: Aggregation, groups: readonly Group[], run: 
 export function countBuckets(run: Run, count: number): void {
   if (!run.buckets) return
   run.buckets.count += count
-  const max = Number(run.node.clusterSetting('search.max_buckets') ?? bucketsMax)
-  if (run.buckets.count > max)
-    throw new SearchError(
-      503,
-      'search_phase_execution_exception',
-      '',
-      {},
-      new SearchError(
-        503,
-        'too_many_buckets_exception',
-        `Trying to create too many buckets. Must be less than or equal to: [${max}] but was [${run.buckets.count}]. This limit can be set by changing the [search.max_buckets] cluster level setting.`,
-        { max_buckets: max },
-      ),
-    )
+  const refusal = tooManyBuckets(run, run.buckets.count)
+  if (refusal) throw new SearchError(503, 'search_phase_execution_exception', '', {}, refusal)
+}
+/** Undefined if so many are allowed. */
+export function tooManyBuckets({ node }: Run, count: number): SearchError | undefined {
+  const max = Number(node.clusterSetting('search.max_buckets') ?? bucketsMax)
+  if (!(count > max)) return undefined
+  return new SearchError(
+    503,
+    'too_many_buckets_exception',
+    `Trying to create too many buckets. Must be less than or equal to: [${max}] but was [${count}]. This limit can be set by changing the [search.max_buckets] cluster level setting.`,
+    { max_buckets: max },
+  )
 }
 export function needField(aggregation: Aggregation): string {
   const { field, script } = aggregation.body

@@ -4,7 +4,7 @@ import { double, jsonText } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
 import { isFraction } from '../results/field-values.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
-import { inside, type Aggregator, type Group, type Run } from './aggregation.ts'
+import { inside, tooManyBuckets, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
 import { roundingOf } from './date-histogram.ts'
 import { bucketsByValue, compareKeys, type Key as TermsKey } from './terms.ts'
@@ -94,11 +94,8 @@ export const compositeAggregations: Readonly<Record<string, Aggregator>> = {
     if (!run.isTop) throw illegalArgument('[composite] aggregation cannot be used with a parent aggregation')
     const { sources, size = 10, after } = aggregation.body
     if (sources === undefined) throw parsingError('Required [sources]')
-    const most = Number(run.node.clusterSetting('search.max_buckets') ?? 65_535)
-    if (Number(size) > most)
-      throw illegalArgument(
-        `Trying to create too many buckets. Must be less than or equal to: [${most}] but was [${Number(size)}]. This limit can be set by changing the [search.max_buckets] cluster level setting.`,
-      )
+    const refusal = tooManyBuckets(run, Number(size))
+    if (refusal) throw refusal
     if (!Array.isArray(sources) || sources.length === 0) throw illegalArgument(`Composite [sources] cannot be null or empty`)
     const all = (sources as Json[]).map((one) => {
       const [name, definition] = Object.entries(one)[0]

@@ -1,6 +1,5 @@
 /** `significant_terms` and `significant_text`: values that are more frequent in the results than in the whole index. */
-import { nearest } from '../../wire/near.ts'
-import { illegalArgument, parsingError } from '../api/errors.ts'
+import { illegalArgument } from '../api/errors.ts'
 import { double } from '../api/json-text.ts'
 import { and, MemberLists } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
@@ -60,20 +59,10 @@ function significant(
   }
 }
 
-const significantOptions =
-  'field size shard_size min_doc_count shard_min_doc_count background_filter include exclude execution_hint jlh mutual_information chi_square gnd percentage script_heuristic missing value_type format'.split(
-    ' ',
-  )
-
 export const significantAggregations: Readonly<Record<string, Aggregator>> = {
   significant_terms: (aggregation, groups, run) => {
     const source = sourceOf(aggregation, run)
     const all = background(run, aggregation.body.background_filter)
-    const unknown = Object.keys(aggregation.body).find((key) => !significantOptions.includes(key))
-    if (unknown !== undefined) {
-      const near = nearest(unknown, significantOptions)
-      throw parsingError(`[significant_terms] unknown field [${unknown}]${near === undefined ? '' : ` did you mean [${near}]?`}`)
-    }
     const found = bucketsByValue(aggregation, groups, source, aggregation.subs.length > 0, acceptance(aggregation, source, run))
     const superset = new Map(bucketsByValue(aggregation, all, source, false).map(({ key, count }) => [key, count]))
     const sizes = { subset: documentCount(groups), superset: documentCount(all) }

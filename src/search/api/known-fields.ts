@@ -6,9 +6,13 @@ import type { ApiRequest } from './request.ts'
 
 /** `parser`: the name of the object in error messages. */
 export function checkFields(request: ApiRequest, body: Readonly<Record<string, unknown>>, parser: string, known: readonly string[]): void {
+  checkMembers(() => request.bodyText(), body, parser, known)
+}
+/** `text` returns the whole request. */
+export function checkMembers(text: () => string, body: Readonly<Record<string, unknown>>, parser: string, known: readonly string[]): void {
   const unknown = Object.keys(body).find((name) => !known.includes(name))
   if (unknown === undefined) return
-  const { line, col } = placeOfKey(request.bodyText(), unknown).key
+  const { line, col } = placeOfKey(text(), unknown).key
   const near = nearest(unknown, known)
   throw new SearchError(
     400,

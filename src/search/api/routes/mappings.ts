@@ -8,7 +8,7 @@ import { matches } from '../../names.ts'
 import type { SearchNode } from '../../node.ts'
 import type { Json } from '../../query/context.ts'
 import type { Index } from '../../searchable-index.ts'
-import { illegalArgument, indexNotFound, invalidRequest } from '../errors.ts'
+import { illegalArgument, indexNotFound, invalidRequest, SearchError } from '../errors.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { settingsBody, shownSettings } from './indices.ts'
@@ -145,7 +145,9 @@ function analyze(node: SearchNode, request: ApiRequest): Answer {
       offset += value.length + 1
       position = (found.at(-1)?.position ?? -1) + 1 + one.positionGap
       if (found.length > max)
-        throw illegalArgument(
+        throw new SearchError(
+          500,
+          'illegal_state_exception',
           `The number of tokens produced by calling _analyze has exceeded the allowed maximum of [${max}]. This limit can be set by changing the [index.analyze.max_token_count] index level setting.`,
         )
     }
