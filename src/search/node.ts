@@ -40,6 +40,8 @@ export class SearchNode {
   readonly contexts: SearchContexts
   /** Ingest pipelines by name. */
   readonly pipelines = new Map<string, Readonly<Record<string, unknown>>>()
+  /** The results of the last requests with `wait_for_completion=false`, by the id of their task. */
+  readonly tasks = new Map<string, unknown>()
   #lastWrite: Promise<void> = Promise.resolve()
   #idPool: Buffer = Buffer.alloc(0)
   #idAt = 0

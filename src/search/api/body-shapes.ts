@@ -19,6 +19,7 @@ export const updateShape = object({ doc: object(), upsert: object() })
 export const mgetShape = object({ docs: list(object()), ids: list(single) })
 /** A query of null must not mean all documents. */
 export const byQueryShape = object({ query: object(), max_docs: numeric })
+export const reindexShape = object({ source: object({ query: object() }), dest: object(), max_docs: numeric, size: numeric })
 
 const ofFields = object({ fields: texts, flags: single })
 /** Of one query, without those inside it. */

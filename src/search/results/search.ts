@@ -350,7 +350,7 @@ function contextOf(node: SearchNode, { index, searcher }: Target, request: Searc
     },
   })
 }
-function prepare(
+export function prepare(
   node: SearchNode,
   target: Target,
   request: SearchRequest,
@@ -384,7 +384,7 @@ const scaled = (found: Matches, boost: number): Matches =>
 function dropBelow(found: Matches, bits: Bits, minScore: number): void {
   for (const document of membersOf(bits)) if (scoreAt(found, document) < minScore) bits[document >>> 5] &= ~(1 << (document & 31))
 }
-function dropOtherSlices(index: Index, { segment }: SegmentView, bits: Bits, slice: { id: number; max: number }): void {
+export function dropOtherSlices(index: Index, { segment }: SegmentView, bits: Bits, slice: { id: number; max: number }): void {
   for (const document of membersOf(bits))
     if (!isInSlice(index, segment.facts.id(document), segment.facts.routing(document), slice))
       bits[document >>> 5] &= ~(1 << (document & 31))

@@ -16,6 +16,7 @@ import { nodeRoutes } from './nodes.ts'
 import { pipelineRoutes } from './pipelines.ts'
 import { policyRoutes } from './policies.ts'
 import { statsRoutes } from './stats.ts'
+import { taskRoutes } from './tasks.ts'
 import { templateRoutes } from './templates.ts'
 import type { Route } from '../router.ts'
 
@@ -37,5 +38,6 @@ export const routes: readonly Route[] = [
   ...pipelineRoutes,
   ...policyRoutes,
   ...statsRoutes,
+  ...taskRoutes,
   ...templateRoutes,
 ]
