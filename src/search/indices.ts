@@ -147,7 +147,7 @@ export class Indices {
   }
   /** The index for a new document. It is created if it does not exist. */
   forWriting(given: string): Index {
-    const name = this.#dated(given)
+    const name = this.dated(given)
     const index = this.byName.get(name)
     if (index) return index
     const behind = this.withAlias(name)
@@ -172,7 +172,7 @@ export class Indices {
 
   /** The indices that `expression` matches, without duplicates: names, aliases, patterns, `-` to exclude, `_all`. */
   resolve(expression: string | readonly string[] | undefined, expansion: Expansion = lenient): Index[] {
-    const requested = listOf(expression).map((name) => this.#dated(name))
+    const requested = listOf(expression).map((name) => this.dated(name))
     const names = requested.length === 0 || (requested.length === 1 && requested[0] === '_all') ? ['*'] : requested
     const found = new Set<Index>()
     let hadPattern = false
@@ -203,7 +203,7 @@ export class Indices {
   }
 
   /** Resolves date math in names: `<logs-{now/d}>`, or with a format `{now/M{yyyy.MM}}`. */
-  #dated(name: string): string {
+  dated(name: string): string {
     if (!name.startsWith('<') || !name.endsWith('>')) return name
     const { formats } = this.tools
     return name

@@ -1,9 +1,10 @@
 /** Writes and reads single documents, for the document routes and `_bulk`. */
-import { illegalArgument, SearchError } from './api/errors.ts'
+import { illegalArgument, indexNotFound, invalidRequest, SearchError } from './api/errors.ts'
 import { jsonError } from './api/body.ts'
 import type { StoredDocument, WriteConditions, Written } from './engine/documents.ts'
 import { bytesOfText, textOfBytes, type SourceBytes } from './engine/source-bytes.ts'
 import type { ParsedDocument } from './mapping/parsed-document.ts'
+import { listOf, matches } from './names.ts'
 import type { SearchNode } from './node.ts'
 import { shardOf } from './shard-number.ts'
 import type { Index } from './searchable-index.ts'
@@ -33,24 +34,56 @@ export function writeIndex(node: SearchNode, name: string, options: WriteOptions
     )
   if (options.pipeline !== undefined && options.pipeline !== '_none' && !node.pipelines.has(options.pipeline))
     throw illegalArgument(`pipeline with id [${options.pipeline}] does not exist`)
+  checkAutoCreation(node, name)
   const index = node.indices.forWriting(name)
   if (index.isClosed) throw new SearchError(400, 'index_closed_exception', 'closed', { index_uuid: index.uuid, index: index.name })
   checkBlock(index, 'write')
   return index
 }
-export function checkBlock(index: Index, kind: 'write' | 'read' | 'metadata'): void {
-  const setting = ['read_only', 'read_only_allow_delete', kind].find(
-    (name) => index.setting(`blocks.${name}`) === 'true' && (kind !== 'read' || name === 'read'),
-  )
-  if (setting === undefined) return
-  const reason = {
-    read_only: '5/index read-only (api)',
-    read_only_allow_delete: '12/index read-only / allow delete (api)',
-    write: '8/index write (api)',
-    read: '7/index read (api)',
-    metadata: '9/index metadata (api)',
-  }[setting]
-  throw new SearchError(403, 'cluster_block_exception', `index [${index.name}] blocked by: [FORBIDDEN/${reason}];`)
+/** The settings below `index.blocks.` that forbid each kind of request. */
+const blocksOf = {
+  read: ['read'],
+  write: ['read_only', 'read_only_allow_delete', 'write'],
+  metadata: ['read_only', 'read_only_allow_delete', 'metadata'],
+  deletion: ['read_only', 'metadata'],
+} as const
+const blockTexts = {
+  read_only: 'FORBIDDEN/5/index read-only (api)',
+  read_only_allow_delete: 'TOO_MANY_REQUESTS/12/index has read-only-allow-delete block',
+  write: 'FORBIDDEN/8/index write (api)',
+  read: 'FORBIDDEN/7/index read (api)',
+  metadata: 'FORBIDDEN/9/index metadata (api)',
+}
+export function checkBlock(index: Index, kind: keyof typeof blocksOf): void {
+  const block = blocksOf[kind].find((name) => index.setting(`blocks.${name}`) === 'true')
+  if (block === undefined) return
+  // Shippers send a document again after 429, and drop it after 403.
+  const status = block === 'read_only_allow_delete' ? 429 : 403
+  throw new SearchError(status, 'cluster_block_exception', `index [${index.name}] blocked by: [${blockTexts[block]}];`)
+}
+/** `action.auto_create_index` is a boolean, or a list of patterns with signs in which the first match decides. */
+function checkAutoCreation(node: SearchNode, name: string): void {
+  const rule = node.clusterSetting('action.auto_create_index') ?? 'true'
+  if (rule === 'true' || node.indices.withName(node.indices.dated(name)).length > 0) return
+  const match = rule === 'false' ? undefined : listOf(rule).find((one) => matches(one.replace(/^[+-]/, ''), name))
+  const { allow_auto_create } = (node.templates.matching(name)?.template ?? {}) as { allow_auto_create?: boolean }
+  if (allow_auto_create ?? (match !== undefined && !match.startsWith('-'))) return
+  const reason = `no such index [${name}] and [action.auto_create_index] is [${rule}]`
+  throw new SearchError(404, 'index_not_found_exception', reason, { index_uuid: '_na_', index: name })
+}
+/** Refuses a condition that would have no effect. */
+export function checkConditions({ version, versionType = 'internal', ifSeqNo, ifPrimaryTerm }: WriteConditions): void {
+  if (ifSeqNo !== undefined && ifPrimaryTerm === undefined) throw invalidRequest('ifSeqNo is set, but primary term is [0]')
+  if (version !== undefined && version >= 0 && versionType === 'internal')
+    throw invalidRequest(
+      'internal versioning can not be used for optimistic concurrency control. Please use `if_seq_no` and `if_primary_term` instead',
+    )
+}
+/** A deletion creates a missing index only to remember an external version. */
+export function deletionIndex(node: SearchNode, name: string, options: WriteOptions): Index {
+  const isExternal = (options.versionType ?? 'internal') !== 'internal'
+  if (!isExternal && node.indices.withName(node.indices.dated(name)).length === 0) throw indexNotFound(name)
+  return writeIndex(node, name, options)
 }
 function checkRouting(index: Index, id: string, routing: string | undefined): void {
   if (routing === undefined && index.mapping.needsRouting)

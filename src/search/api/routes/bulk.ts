@@ -7,7 +7,15 @@ import type { Json } from '../../query/context.ts'
 import { sourceFilterOf, requestedSource, shownSource } from '../../results/source-filter.ts'
 import type { Index } from '../../searchable-index.ts'
 import { updateDocument } from '../../updates.ts'
-import { deleteDocument, indexDocument, versionTypeOf, writeIndex, type WriteOptions } from '../../writes.ts'
+import {
+  checkConditions,
+  deleteDocument,
+  deletionIndex,
+  indexDocument,
+  versionTypeOf,
+  writeIndex,
+  type WriteOptions,
+} from '../../writes.ts'
 import { illegalArgument, invalidRequest, SearchError } from '../errors.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
@@ -69,7 +77,7 @@ function actionOf(line: string, number: number, request: ApiRequest): Action | u
     if (!metadata.has(key)) throw illegalArgument(`Action/metadata line [${number}] contains an unknown parameter [${key}]`)
   const text = (value: unknown): string | undefined => (value === undefined || value === null ? undefined : String(value))
   const id = text(meta._id)
-  const number_ = (value: unknown): number | undefined => (value === undefined ? undefined : Number(value))
+  const number_ = (value: unknown): number | undefined => (value === undefined || value === null ? undefined : Number(value))
   return {
     kind,
     shown: kind === 'index' && meta.op_type === 'create' ? 'create' : kind,
@@ -135,6 +143,7 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
       const text = textOfBytes(line)
       if (text.trim() === '') continue
       action = actionOf(text, lineNumber, request)
+      if (action) checkConditions(action.options)
       last = line
     }
     if (action?.kind !== 'delete') {
@@ -170,7 +179,7 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
       // The index is looked up again only if the action differs.
       if (action !== lastOf || !index) {
         index = undefined
-        index = writeIndex(node, action.index!, action.options)
+        index = (action.kind === 'delete' ? deletionIndex : writeIndex)(node, action.index!, action.options)
         lastOf = action
         touched.add(index)
       }

@@ -9,7 +9,16 @@ import { storedFields } from '../../results/shown-fields.ts'
 import { requestedSource, shownSource, sourceFilterOf, sourceFor, wholeSource, type SourceFilter } from '../../results/source-filter.ts'
 import type { Index } from '../../searchable-index.ts'
 import { updateDocument } from '../../updates.ts'
-import { deleteDocument, indexDocument, readDocument, versionTypeOf, writeIndex, type WriteOptions } from '../../writes.ts'
+import {
+  checkConditions,
+  deleteDocument,
+  deletionIndex,
+  indexDocument,
+  readDocument,
+  versionTypeOf,
+  writeIndex,
+  type WriteOptions,
+} from '../../writes.ts'
 import { illegalArgument, indexNotFound, invalidRequest, parsingError, SearchError } from '../errors.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
@@ -32,24 +41,18 @@ export function refreshAfterWrite(request: ApiRequest, indices: Iterable<Index>)
   return value !== 'wait_for'
 }
 function writeOptions(request: ApiRequest): WriteOptions {
-  const versionType = versionTypeOf(request.text('version_type'))
-  const version = request.int('version')
-  const ifSeqNo = request.int('if_seq_no')
-  if (ifSeqNo !== undefined && request.int('if_primary_term') === undefined) throw invalidRequest('ifSeqNo is set, but primary term is [0]')
-  if (version !== undefined && (versionType ?? 'internal') === 'internal')
-    throw invalidRequest(
-      'internal versioning can not be used for optimistic concurrency control. Please use `if_seq_no` and `if_primary_term` instead',
-    )
-  return {
+  const options = {
     isNewId: request.text('id') === undefined,
     routing: request.text('routing'),
-    version,
-    versionType,
-    ifSeqNo,
+    version: request.int('version'),
+    versionType: versionTypeOf(request.text('version_type')),
+    ifSeqNo: request.int('if_seq_no'),
     ifPrimaryTerm: request.int('if_primary_term'),
     pipeline: request.text('pipeline'),
     requireAlias: request.flag('require_alias'),
   }
+  checkConditions(options)
+  return options
 }
 export function writtenBody(index: Index, written: Omit<Written, 'result'> & { result: string }, isRefreshed = false): Json {
   return {
@@ -85,9 +88,7 @@ function put(node: SearchNode, request: ApiRequest): Answer {
 }
 function remove(node: SearchNode, request: ApiRequest): Answer {
   const options = writeOptions(request)
-  const name = request.text('index')!
-  if (!node.index(name) && node.indices.withAlias(name).length === 0 && options.versionType === undefined) throw indexNotFound(name)
-  const index = writeIndex(node, name, options)
+  const index = deletionIndex(node, request.text('index')!, options)
   const written = deleteDocument(index, request.text('id')!, options)
   const isRefreshed = refreshAfterWrite(request, [index])
   return { status: written.result === 'not_found' ? 404 : 200, body: writtenBody(index, written, isRefreshed) }

@@ -25,6 +25,8 @@ function create(node: SearchNode, request: ApiRequest): Answer {
 function remove(node: SearchNode, request: ApiRequest): Answer {
   const expansion = expansionOf(request, { closed: true })
   const names = request.list('index')
+  if (node.clusterSetting('action.destructive_requires_name') === 'true' && names.some((name) => isPattern(name) || name === '_all'))
+    throw illegalArgument('Wildcard expressions or all indices are not allowed')
   for (const name of names)
     if (!isPattern(name) && !node.index(name) && node.indices.withAlias(name).length > 0) {
       if (expansion.ignoreUnavailable) continue
@@ -41,6 +43,7 @@ function remove(node: SearchNode, request: ApiRequest): Answer {
   const found = node.indices
     .resolve(matching, expansion)
     .filter(({ name }) => matching.some((one) => one === '_all' || !isPattern(one) || matches(one, name) || one.startsWith('-')))
+  for (const index of found) checkBlock(index, 'deletion')
   for (const index of found) node.indices.remove(index)
   return { body: { acknowledged: true } }
 }

@@ -8,6 +8,7 @@ import { matches } from '../../names.ts'
 import type { SearchNode } from '../../node.ts'
 import type { Json } from '../../query/context.ts'
 import type { Index } from '../../searchable-index.ts'
+import { checkBlock } from '../../writes.ts'
 import { illegalArgument, indexNotFound, invalidRequest, SearchError } from '../errors.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
@@ -21,6 +22,7 @@ function getMapping(node: SearchNode, request: ApiRequest): Answer {
 function putMapping(node: SearchNode, request: ApiRequest): Answer {
   const body = request.needJson(mappingShape)
   const indices = node.indices.resolve(request.text('index'), expansionOf(request, { allowNoIndices: false, closed: true }))
+  for (const index of indices) checkBlock(index, 'metadata')
   for (const index of indices) index.mapping.merge(unwrapped(body))
   return { body: { acknowledged: true } }
 }
@@ -85,6 +87,9 @@ function getSettings(node: SearchNode, request: ApiRequest): Answer {
 /** These settings can only be set when the index is created. */
 const final = ['index.number_of_shards', 'index.number_of_routing_shards', 'index.uuid', 'index.creation_date', 'index.version.created']
 
+/** A pattern leaves the settings that the documents of the index depend on. */
+const isResettable = (key: string, name: string): boolean => key === name || !(final.includes(name) || name.startsWith('index.analysis.'))
+
 function putSettings(node: SearchNode, request: ApiRequest): Answer {
   const body = request.needJson()
   const given = Object.keys(body).length === 1 && body.settings !== undefined ? body.settings : body
@@ -107,8 +112,8 @@ function putSettings(node: SearchNode, request: ApiRequest): Answer {
     const own = Object.entries(changes).filter(([key]) => !keepsOld || (index.settings[key] ?? null) === null)
     if (own.some(([key]) => key.startsWith('index.analysis.'))) index.useAnalysis({ ...index.settings, ...Object.fromEntries(own) })
     for (const [key, value] of own) {
-      if (value === null) delete index.settings[key]
-      else index.settings[key] = value
+      if (value !== null) index.settings[key] = value
+      else for (const name of Object.keys(index.settings)) if (matches(key, name) && isResettable(key, name)) delete index.settings[name]
     }
   }
   return { body: { acknowledged: true } }
