@@ -29,6 +29,8 @@ interface Expansion {
   open: boolean
   closed: boolean
   hidden: boolean
+  /** A closed index may be named, even if patterns leave it out. */
+  namesClosed?: boolean
 }
 const lenient: Expansion = { ignoreUnavailable: false, allowNoIndices: true, open: true, closed: false, hidden: false }
 
@@ -98,8 +100,10 @@ export class Indices {
         index: name,
       })
   }
-  /** `templateName`: the name to match against templates, if it differs: the name of a data stream. */
-  create(name: string, definition: IndexDefinition = {}, templateName = name): Index {
+  /** `given` may have date math. The index of a data stream gets the template that matches `streamName`. */
+  create(given: string, definition: IndexDefinition = {}, streamName?: string): Index {
+    const name = this.dated(given)
+    const templateName = streamName ?? name
     this.checkNew(name)
     const stream = templateName === name && this.#server.dataStreams.templateOf(name)
     if (stream)
@@ -119,12 +123,14 @@ export class Indices {
         'index.routing.allocation.include._tier_preference': 'data_content',
         ...flatSettings(template.settings),
         ...settings,
+        ...(given !== name && { 'index.provided_name': given }),
       },
       tools: this.tools,
       storage: this.#files?.storage(uuid),
     })
     index.mapping.merge(mergeMappings(template.mappings as Record<string, unknown>, mappings), true)
-    for (const [alias, options] of Object.entries({ ...template.aliases, ...aliases })) index.aliases.set(alias, options)
+    for (const [alias, options] of Object.entries({ ...template.aliases, ...aliases }))
+      index.aliases.set(alias.replaceAll('{index}', name), options)
     this.byName.set(name, index)
     return index
   }
@@ -190,7 +196,7 @@ export class Indices {
           if (!expansion.ignoreUnavailable) throw indexNotFound(name)
         }
         for (const one of indices) {
-          if (one.isClosed && !expansion.closed) {
+          if (one.isClosed && !expansion.closed && !expansion.namesClosed) {
             if (expansion.ignoreUnavailable) continue
             throw new SearchError(400, 'index_closed_exception', 'closed', { index_uuid: one.uuid, index: one.name })
           }

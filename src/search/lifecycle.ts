@@ -5,7 +5,7 @@
  */
 import type { Index } from './searchable-index.ts'
 import type { SearchNode } from './node.ts'
-import { hasReached, nextIndexName, rolloverOf } from './rollover.ts'
+import { hasReached, rolloverOf, successorOf } from './rollover.ts'
 import { millisecondsOf } from './units.ts'
 
 interface Phase {
@@ -45,11 +45,4 @@ function applyPolicy(node: SearchNode, index: Index, phases: Phases): void {
   // The age counts from the rollover.
   const since = conditions === undefined ? index.createdMs : successor!.createdMs
   if (now - since >= millisecondsOf(last.min_age ?? '0ms', 'min_age')) node.indices.remove(index)
-}
-
-/** The index that receives the writes since the rollover. */
-function successorOf(node: SearchNode, index: Index): Index | undefined {
-  const stream = node.dataStreams.byName.get(index.dataStream ?? '')
-  if (stream !== undefined) return node.index(stream.indices[stream.indices.indexOf(index.name) + 1] ?? '')
-  return /-\d+$/.test(index.name) ? node.index(nextIndexName(index.name)) : undefined
 }

@@ -20,12 +20,12 @@ export function rolloverOf(node: SearchNode, name: string, newName?: string): Ro
     return { old: node.dataStreams.writeIndex(stream), newIndex, perform: () => void node.dataStreams.rollOver(stream) }
   }
   const old = writeIndexOf(node, name)
-  const newIndex = newName ?? nextIndexName(old.name)
+  const given = newName ?? nextIndexName(givenName(old))
   return {
     old,
-    newIndex,
+    newIndex: node.indices.dated(given),
     perform: (definition) => {
-      moveAlias(name, old, node.indices.create(newIndex, definition))
+      moveAlias(name, old, node.indices.create(given, definition))
       node.metadata.changed()
     },
   }
@@ -45,11 +45,25 @@ export function hasReached(index: Index, condition: string, value: unknown, nowM
   return check(index, value, nowMs)
 }
 
-/** The successor of `logs-000009` is `logs-000010`. */
-export function nextIndexName(name: string): string {
-  const number = /-(\d+)$/.exec(name)
+/** The name of an index with its date math, if it had any. */
+function givenName(index: Index): string {
+  const given = index.setting('provided_name')
+  return given?.startsWith('<') ? given : index.name
+}
+const numbered = /-(\d+)(>?)$/
+/** The successor of `logs-000009` is `logs-000010`, and that of `<logs-{now/d}-1>` is `<logs-{now/d}-000002>`. */
+function nextIndexName(name: string): string {
+  const number = numbered.exec(name)
   if (number === null) throw illegalArgument(`index name [${name}] does not match pattern '^.*-\\d+$'`)
-  return `${name.slice(0, number.index)}-${String(Number(number[1]) + 1).padStart(6, '0')}`
+  return `${name.slice(0, number.index)}-${String(Number(number[1]) + 1).padStart(6, '0')}${number[2]}`
+}
+/** The index that receives the writes since the rollover. */
+export function successorOf(node: SearchNode, index: Index): Index | undefined {
+  const stream = node.dataStreams.byName.get(index.dataStream ?? '')
+  if (stream !== undefined) return node.index(stream.indices[stream.indices.indexOf(index.name) + 1] ?? '')
+  if (!numbered.test(givenName(index))) return undefined
+  const next = nextIndexName(givenName(index))
+  return node.index(next) ?? [...node.indices.byName.values()].find((one) => givenName(one) === next && one.createdMs >= index.createdMs)
 }
 
 function writeIndexOf(node: SearchNode, alias: string): Index {

@@ -39,6 +39,16 @@ type Found =
   | { kind: 'wrong method'; allowed: readonly string[] }
   | { kind: 'nothing' }
 
+const ofIndex = /^_(?:search|msearch|count|bulk|mget|delete_by_query|update_by_query)$/
+const ofDocument = /^_(?:create|update|source|explain)$/
+/** Clients from before version 8 may name a type: `/logs/_doc/_search` is a search, and not the document with the id `_search`. */
+export function withoutType(segments: readonly string[]): readonly string[] {
+  const [index, type, third, fourth] = segments
+  if (segments.length < 3 || index.startsWith('_') || (type.startsWith('_') && type !== '_doc')) return segments
+  if (segments.length === 3 && ofIndex.test(third)) return [index, third]
+  return segments.length === 4 && ofDocument.test(fourth) ? [index, fourth, third] : segments
+}
+
 export class Router {
   readonly #byLength = new Map<number, Route[]>()
 

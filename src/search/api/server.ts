@@ -8,7 +8,7 @@ import { jsonText, prettyJson } from './json-text.ts'
 import { bodyBytesMax } from './limits.ts'
 import { asJson, formatOf, yamlText } from './media-types.ts'
 import { ApiRequest } from './request.ts'
-import { checkParams, Router, type Answer } from './router.ts'
+import { checkParams, Router, withoutType, type Answer } from './router.ts'
 import { routes } from './routes/table.ts'
 
 export { bodyBytesMax }
@@ -32,7 +32,7 @@ export class SearchApi {
         .split('/')
         .filter((segment) => segment !== '')
         .map(decode)
-      const found = this.#router.find(call.method, segments)
+      const found = this.#router.find(call.method, withoutType(segments))
       if (found.kind === 'nothing')
         return this.#plainError(call, 400, `no handler found for uri [${call.target}] and method [${call.method}]`)
       if (found.kind === 'wrong method')

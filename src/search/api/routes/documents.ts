@@ -67,12 +67,12 @@ export function writtenBody(index: Index, written: Omit<Written, 'result'> & { r
   }
 }
 
-function put(node: SearchNode, request: ApiRequest): Answer {
+function put(node: SearchNode, request: ApiRequest, onlyCreates = false): Answer {
   if (request.body.length === 0) throw new SearchError(400, 'parse_exception', 'request body is required')
   const opType = request.text('op_type') ?? 'index'
   if (opType !== 'index' && opType !== 'create') throw illegalArgument(`opType must be 'create' or 'index', found: [${opType}]`)
   const options = writeOptions(request)
-  const isCreate = opType === 'create' || request.path.includes('/_create/')
+  const isCreate = opType === 'create' || onlyCreates
   if (isCreate && options.versionType !== undefined && options.versionType !== 'internal')
     throw invalidRequest('create operations only support internal versioning. use index instead')
   const id = request.text('id')
@@ -235,7 +235,8 @@ function mget(node: SearchNode, request: ApiRequest): Answer {
 }
 
 export const documentRoutes: readonly Route[] = [
-  ...route('PUT POST', '/{index}/_doc/{id} /{index}/_create/{id}', writeParams, put),
+  ...route('PUT POST', '/{index}/_doc/{id}', writeParams, put),
+  ...route('PUT POST', '/{index}/_create/{id}', writeParams, (node, request) => put(node, request, true)),
   ...route('POST', '/{index}/_doc', writeParams, put),
   ...route('GET', '/{index}/_doc/{id}', readParams, get),
   ...route('GET', '/{index}/_source/{id}', readParams, getSource),

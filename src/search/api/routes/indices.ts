@@ -66,7 +66,7 @@ export const settingsBody = (settings: FlatSettings, isFlat: boolean): Json => {
 }
 
 function get(node: SearchNode, request: ApiRequest): Answer {
-  const indices = node.indices.resolve(request.text('index'), expansionOf(request))
+  const indices = node.indices.resolve(request.text('index'), expansionOf(request, { namesClosed: true }))
   return {
     body: Object.fromEntries(
       indices.map((index) => [
@@ -83,7 +83,7 @@ function get(node: SearchNode, request: ApiRequest): Answer {
 }
 function exists(node: SearchNode, request: ApiRequest): Answer {
   const requested = request.list('index')
-  const expansion = expansionOf(request)
+  const expansion = expansionOf(request, { namesClosed: true })
   const indices = node.indices.resolve(requested, { ...expansion, ignoreUnavailable: true })
   const isMissing =
     indices.length === 0 ||
