@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startServer, type Server } from './server.ts'
 
 let server: Server
@@ -24,6 +24,48 @@ test.each([
 })
 
 test('_msearch searches a point in time', async () => {
-  const { body } = await server.call('POST', '/_msearch', `{}\n${JSON.stringify({ pit })}\n{}\n{}\n`)
+  const { body } = await server.call('POST', '/_msearch', `{}\n${JSON.stringify({ pit })}\n{"index":"a,b"}\n{}\n`)
   expect(body.responses).toMatchObject([{ hits: { total: { value: 40 } } }, { hits: { total: { value: 28 } } }])
+})
+
+describe('search_after over indices and segments in which a field is missing', () => {
+  const count = 12
+  beforeAll(async () => {
+    const properties = { ip: { type: 'ip' }, nanos: { type: 'date_nanos' }, late: { type: 'long' }, word: { type: 'keyword' } }
+    await server.call('PUT', '/new', { mappings: { properties } })
+    await server.call('PUT', '/old', { mappings: { properties: { ip: properties.ip, nanos: properties.nanos } } })
+    for (let first = 0; first < count; first += 3) {
+      const lines = [first, first + 1, first + 2].map((n) => {
+        const late = n > 6 && { late: n % 3, word: 'ace'[n % 3] }
+        const document = { n, ip: `10.0.0.${(n * 5) % 12}`, nanos: `2026-01-01T00:00:00.00000000${n % 4}Z`, ...late }
+        return `{"index":{"_id":"${n}"}}\n${JSON.stringify(document)}\n`
+      })
+      await server.call('POST', `/${first < 3 ? 'old' : 'new'}/_bulk?refresh=true`, lines.join(''))
+    }
+  })
+  /** The sort values stay texts, because a double cannot hold those of missing numbers. */
+  async function page(order: object, size: number, after?: string) {
+    const body = `{"size":${size},"sort":[${JSON.stringify(order)},"n"]${after ? `,"search_after":${after}` : ''}}`
+    const response = await fetch(`${server.url}/old,new/_search`, { method: 'POST', headers: { 'content-type': 'application/json' }, body })
+    return [...(await response.text()).matchAll(/"sort":(\[.*?\])/g)].map(([, values]) => values)
+  }
+
+  test.each([
+    [{ ip: 'desc' }, '["10.0.0.11",7]'],
+    [{ _id: 'asc' }, '["0",0]'],
+    [{ _index: 'desc' }, '["old",0]'],
+    [{ nanos: { order: 'desc', format: 'strict_date_optional_time_nanos' } }, '["2026-01-01T00:00:00.000000003Z",3]'],
+    [{ late: { order: 'desc', unmapped_type: 'long' } }, '[2,8]'],
+    [{ late: { missing: '_first', unmapped_type: 'long' } }, '[-9223372036854775808,0]'],
+    [{ late: { missing: 0, unmapped_type: 'long' } }, '[0,0]'],
+    [{ word: { order: 'desc', unmapped_type: 'keyword' } }, '["e",8]'],
+    [{ word: { missing: 'a', unmapped_type: 'keyword' } }, '["a",0]'],
+    [{ word: { missing: 'b', unmapped_type: 'keyword' } }, '["a",9]'],
+  ])('the pages by %j are the parts of one long page', async (order, first) => {
+    const whole = await page(order, count)
+    const pages: string[] = []
+    for (let at = 0; at <= count / 2; at++) pages.push(...(await page(order, 2, pages.at(-1))))
+    expect([whole.length, whole[0]]).toEqual([count, first])
+    expect(pages).toEqual(whole)
+  })
 })

@@ -3,7 +3,9 @@ import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
 import { lowerBound } from '../engine/terms.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import { distance, metresIn, placeOf } from '../mapping/geo-point.ts'
-import type { Field } from '../mapping/field.ts'
+import { fieldTypes } from '../mapping/field-types.ts'
+import { Field } from '../mapping/field.ts'
+import { addressTerm } from '../mapping/ip-address.ts'
 import { numberValue } from '../mapping/values.ts'
 import { parseDateMath } from '../dates/date-math.ts'
 import type { Json, QueryContext } from '../query/context.ts'
@@ -52,7 +54,7 @@ interface KeyReader {
   low?(document: number): number
   value(document: number): SortValue
   /** The key for a value in `search_after`. */
-  keyOf(value: unknown): { key: number; low: number; isBetween: boolean }
+  keyOf(value: unknown): { key: number; low: number }
 }
 export interface Sorter {
   readonly order: SortOrder
@@ -74,6 +76,29 @@ function missingShown({ isDescending }: SortOrder, isFirst: boolean, type: strin
   return isHighest ? longMax : -longMax - 1n
 }
 
+/** A field of `unmapped_type`. No segment has values for it. */
+function unmappedField({ index }: QueryContext, { path, options }: SortOrder): Field {
+  if (options.unmapped_type === undefined)
+    throw new SearchError(400, 'query_shard_exception', `No mapping found for [${path}] in order to sort on`, {
+      index_uuid: index.uuid,
+      index: index.name,
+    })
+  const given = String(options.unmapped_type)
+  const type = Object.hasOwn(fieldTypes, given) && given !== 'text' ? given : 'keyword'
+  const { storage, defaults } = fieldTypes[type]
+  const field = new Field({ name: path, path, type, storage, params: defaults, slot: -1 })
+  if (type.startsWith('date')) field.dateFormat = index.tools.formats.get(String(defaults.format))
+  return field
+}
+/** For a segment whose documents all have one value. `read` converts a value of `search_after`. */
+function sameFor(own: string | number, sign: number, read: (value: unknown) => string | number = String): KeyReader {
+  return {
+    key: () => 0,
+    value: () => own,
+    keyOf: (value) => ({ key: sign * (Number(read(value) > own) - Number(read(value) < own)), low: 0 }),
+  }
+}
+
 /** `_shard_doc` is unique among up to 32,768 indices with this many writes each. */
 const writesMax = 2 ** 38
 
@@ -90,7 +115,7 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
       reader: (_, matches) => ({
         key: (document) => sign * scoreAt(matches, document),
         value: (document) => scoreAt(matches, document),
-        keyOf: (value) => ({ key: sign * Math.fround(Number(value)), low: 0, isBetween: false }),
+        keyOf: (value) => ({ key: sign * Math.fround(Number(value)), low: 0 }),
       }),
     }
   const first = path === '_shard_doc' ? rank * writesMax : 0
@@ -102,58 +127,49 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
       reader: ({ segment }) => ({
         key: (document) => sign * (first + segment.facts.seqNos[document]),
         value: (document) => first + segment.facts.seqNos[document],
-        keyOf: (value) => ({ key: sign * Number(value), low: 0, isBetween: false }),
+        keyOf: (value) => ({ key: sign * Number(value), low: 0 }),
       }),
     }
   if (path === '_id') return byId(order)
   if (path === '_geo_distance') return byDistance(context, order)
   if (path === '_script') throw parsingError('[_script] needs scripts, which this server does not run')
+  if (path === '_index') return { order, isMissingFirst: false, shown: (value) => value, reader: () => sameFor(context.index.name, sign) }
   const isMissingFirst = options.missing === '_first'
-  const field = columnField(context.index, path)
-  if (!field) {
-    if (options.unmapped_type === undefined) {
-      throw new SearchError(400, 'query_shard_exception', `No mapping found for [${path}] in order to sort on`, {
-        index_uuid: context.index.uuid,
-        index: context.index.name,
-      })
-    }
-    return {
-      order,
-      isMissingFirst,
-      shown: () => missingShown(order, isMissingFirst, String(options.unmapped_type)),
-      reader: () => ({
-        key: () => (isMissingFirst ? -Infinity : Infinity),
-        value: () => null,
-        keyOf: () => ({ key: isMissingFirst ? -Infinity : Infinity, low: 0, isBetween: false }),
-      }),
-    }
-  }
+  const field = columnField(context.index, path) ?? unmappedField(context, order)
   const mode = String(options.mode ?? (isDescending ? 'max' : 'min'))
   const isDate = field.type === 'date' || field.type === 'date_nanos'
   const missing = options.missing !== undefined && options.missing !== '_first' && options.missing !== '_last' ? options.missing : undefined
   const format = options.format === undefined ? undefined : formatterOf(formats, field, String(options.format))
   const missingKey = isMissingFirst ? -Infinity : Infinity
+  const isNanos = isDate && (options.numeric_type ?? field.type) === 'date_nanos'
   const sortNumber = (value: unknown): { high: number; low: number } => {
-    const parsed =
-      isDate && !(typeof value === 'number')
-        ? parseDateMath(formats, options.format === undefined ? field.dateFormat! : formats.get(String(options.format)), String(value), {
-            now: context.now,
-          }).ms
-        : field.type === 'boolean'
-          ? Number(value === true || value === 'true' || value === 1)
-          : isDate
-            ? Number(value)
-            : numberValue(field, value, true)
+    if (isNanos && /^\d{16,}$/.test(String(value))) {
+      const nanos = BigInt(String(value))
+      return { high: Number(nanos / 1_000_000n), low: Number(nanos % 1_000_000n) }
+    }
+    if (isDate && typeof value === 'string') {
+      const parser = options.format === undefined ? field.dateFormat! : formats.get(String(options.format))
+      const { ms, nanos } = parseDateMath(formats, parser, value, { now: context.now })
+      return { high: ms, low: isNanos ? nanos : 0 }
+    }
+    if (isDate) return { high: Number(value), low: 0 }
+    const parsed = field.type === 'boolean' ? Number(value === true || value === 'true' || value === 1) : numberValue(field, value, true)
     return typeof parsed === 'object' ? parsed : { high: parsed as number, low: 0 }
   }
+  /** A scroll continues from a term, and `search_after` from the text of an address. */
+  const termOf = (value: unknown): string => (field.type === 'ip' ? addressTerm(String(value)) : undefined) ?? String(value)
+  // The hit that a page ended with may be of an index in which the field has another type.
+  const missingTexts = ['long', 'double'].map((type) => String(missingShown(order, isMissingFirst, type)))
+  const isMissing = (value: unknown): boolean => value === null || (missing === undefined && missingTexts.includes(String(value)))
   return {
     order,
     isMissingFirst,
     shown: (value) => {
       if (value === null) return field.storage === 'numbers' ? missingShown(order, isMissingFirst, field.type) : null
-      if (format) return typeof value === 'string' ? format.term(value) : format.number(Number(value))
       if (typeof value === 'string') return formatterOf(formats, field).term(value)
-      return isFraction(field.type) ? double(Number(value)) : value
+      if (!format) return isFraction(field.type) ? double(Number(value)) : value
+      const { high, low } = isNanos ? sortNumber(value) : { high: Number(value), low: 0 }
+      return format.number(high, low)
     },
     best: ({ segment }) => {
       const bounds = field.storage === 'numbers' && !segment.roots ? segment.bounds(field.path) : undefined
@@ -164,17 +180,28 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
       const { segment } = view
       const part = segment.part(field.path)
       const nested = nestedReader(context, field, view, options)
-      if (!part || part.kind === 'text')
+      if (!part || part.kind === 'text') {
+        if (missing !== undefined) {
+          const read = field.storage === 'numbers' ? (value: unknown) => sortNumber(value).high : termOf
+          return sameFor(read(missing), sign, read)
+        }
         return {
           key: () => missingKey,
           value: () => null,
-          keyOf: (value) => ({ key: value === null ? missingKey : 0, low: 0, isBetween: false }),
+          keyOf: (value) => ({ key: isMissing(value) ? missingKey : 0, low: 0 }),
         }
+      }
       const rangeOf = (document: number): [number, number] =>
         part.starts ? [part.starts[document], part.starts[document + 1]] : [document, document + 1]
       if (part.kind === 'terms') {
-        const missingTerm = missing === undefined ? undefined : String(missing)
-        const place = missingTerm === undefined ? 0 : lowerBound(part.terms, missingTerm)
+        const missingTerm = missing === undefined ? undefined : termOf(missing)
+        /** A term that the segment lacks is between two ordinals, and there on its side of the replacement for missing ones. */
+        const rankOf = (term: string): number => {
+          const at = lowerBound(part.terms, term)
+          if (at < part.terms.count && part.terms.get(at) === term) return at
+          return at - (term === missingTerm ? 0.5 : term < (missingTerm ?? '') ? 0.75 : 0.25)
+        }
+        const lackingKey = missingTerm === undefined ? missingKey : sign * rankOf(missingTerm)
         const pick = (document: number): number => {
           let best = -1
           for (const one of nested(document)) {
@@ -189,23 +216,18 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
         return {
           key: (document) => {
             const ordinal = pick(document)
-            return ordinal >= 0 ? sign * ordinal : missingTerm === undefined ? missingKey : sign * (place - 0.5)
+            return ordinal >= 0 ? sign * ordinal : lackingKey
           },
           value: (document) => {
             const ordinal = pick(document)
             return ordinal >= 0 ? part.terms.get(ordinal) : (missingTerm ?? null)
           },
-          keyOf: (value) => {
-            if (value === null) return { key: missingKey, low: 0, isBetween: false }
-            const at = lowerBound(part.terms, String(value))
-            const isThere = at < part.terms.count && part.terms.get(at) === String(value)
-            return { key: sign * (isThere ? at : at - 0.5), low: 0, isBetween: !isThere }
-          },
+          keyOf: (value) => ({ key: value === null ? missingKey : sign * rankOf(termOf(value)), low: 0 }),
         }
       }
-      const { values, lows } = part
+      const { values } = part
+      const lows = isDate && !isNanos ? undefined : part.lows
       const missingNumber = missing === undefined ? undefined : sortNumber(missing)
-      const isMissing = (value: unknown): boolean => missing === undefined && value === missingShown(order, isMissingFirst, field.type)
       const isPlain = !part.starts && !lows && !segment.roots
       /** The index of the selected value, or −1. Sums and averages have none. */
       const pick = (document: number): number => {
@@ -264,18 +286,18 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
           if (value === value) return sign * value
           return missingNumber === undefined ? missingKey : sign * missingNumber.high
         },
-        ...(lows &&
+        ...((lows || isNanos) &&
           !isCombined && {
             low: (document: number) => {
               const at = pick(document)
-              return at === -1 ? 0 : sign * lows[at]
+              return at === -1 ? 0 : sign * (lows?.[at] ?? 0)
             },
           }),
         value: (document) => {
           const value = numberOf(document)
           if (value !== value) return missingNumber?.high ?? null
           if (isCombined) return combined(document)
-          if (field.type === 'date_nanos' && options.numeric_type !== 'date') {
+          if (isNanos) {
             return BigInt(value) * 1_000_000n + BigInt(lows?.[pick(document)] ?? 0)
           }
           if (!lows) return value
@@ -283,13 +305,9 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
           return lows[at] === 0 ? value : BigInt(value) + BigInt(lows[at])
         },
         keyOf: (value) => {
-          if (value === null || isMissing(value)) return { key: missingKey, low: 0, isBetween: false }
-          if (field.type === 'date_nanos' && /^\d{16,}$/.test(String(value))) {
-            const nanos = BigInt(String(value))
-            return { key: sign * Number(nanos / 1_000_000n), low: sign * Number(nanos % 1_000_000n), isBetween: false }
-          }
+          if (isMissing(value)) return { key: missingKey, low: 0 }
           const { high, low } = sortNumber(value)
-          return { key: sign * high, low: sign * low, isBetween: false }
+          return { key: sign * high, low: sign * low }
         },
       }
     },
@@ -322,8 +340,8 @@ function byId(order: SortOrder): Sorter {
         key: (document) => sign * ranks.get(segment.facts.id(document))!,
         value: (document) => segment.facts.id(document),
         keyOf: (value) => {
-          const rank = ranks.get(String(value)) ?? sorted.findIndex((id) => id > String(value)) - 0.5
-          return { key: sign * rank, low: 0, isBetween: false }
+          const rank = ranks.get(String(value)) ?? sorted.findLastIndex((id) => id < String(value)) + 0.5
+          return { key: sign * rank, low: 0 }
         },
       }
     },
@@ -360,7 +378,7 @@ function byDistance(context: QueryContext, order: SortOrder): Sorter {
           return metres === null ? Infinity : sign * metres
         },
         value,
-        keyOf: (given) => ({ key: sign * Number(given), low: 0, isBetween: false }),
+        keyOf: (given) => ({ key: sign * Number(given), low: 0 }),
       }
     },
   }
