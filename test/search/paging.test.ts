@@ -57,6 +57,7 @@ describe('search_after over indices and segments in which a field is missing', (
     [{ nanos: { order: 'desc', format: 'strict_date_optional_time_nanos' } }, '["2026-01-01T00:00:00.000000003Z",3]'],
     [{ late: { order: 'desc', unmapped_type: 'long' } }, '[2,8]'],
     [{ late: { missing: '_first', unmapped_type: 'long' } }, '[-9223372036854775808,0]'],
+    [{ late: { order: 'desc', unmapped_type: 'date', format: '0.0' } }, '["2.0",8]'],
     [{ late: { missing: 0, unmapped_type: 'long' } }, '[0,0]'],
     [{ word: { order: 'desc', unmapped_type: 'keyword' } }, '["e",8]'],
     [{ word: { missing: 'a', unmapped_type: 'keyword' } }, '["a",0]'],

@@ -207,7 +207,7 @@ const topHits: Aggregator = (aggregation, groups, run) => {
           const paths = segment.terms('_nested_path')
           const ordinal = paths ? paths.ordinals[paths.starts ? paths.starts[hit.document] : hit.document] : -1
           const isNested = segment.roots !== undefined && !hasBit(segment.roots, hit.document)
-          const own = request.sort.length > 0 ? sorters : undefined
+          const own = request.sort.length > 0 ? orders.map((order) => sorterFor(hit.context, order)) : undefined
           if (isNested) return nestedHit(hit, paths!.terms.get(ordinal), request, own, undefined)
           return hitBody(run.node, hit, request, isByScore, own)
         }),

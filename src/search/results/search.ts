@@ -178,13 +178,15 @@ export function runSearch(node: SearchNode, targets: readonly Target[], request:
   const isByScore = orders.some(({ path }) => path === '_score')
   if (isByScore) for (const { score } of hits) maxScore = Math.max(maxScore, score)
   const showsScore = isByScore || request.tracksScores
+  // The type of a field, and so the form of its values, may differ between indices.
+  const sortersOf = new Map(running.map((shard) => [shard.context, shard.sorters]))
   const shown = page.map((hit, at) => {
     const body = hitBody(
       node,
       hit,
       request,
       showsScore,
-      request.sort.length > 0 ? sorters : undefined,
+      request.sort.length > 0 ? sortersOf.get(hit.context) : undefined,
       options.hasPit === true && orders.at(-1)!.path !== '_shard_doc',
     )
     const group = groupsOfHits?.[request.from + at]
