@@ -11,7 +11,7 @@ import { histogramAggregations } from './histogram.ts'
 import { metricAggregations } from './metrics.ts'
 import { checkAggregationOptions } from './options.ts'
 import { percentileAggregations } from './percentiles.ts'
-import { isPipeline, parentPipeline, pipelineNames, refuseAtTop, siblingPipeline } from './pipelines.ts'
+import { inOrder, isPipeline, parentPipeline, pipelineNames, refuseAtTop, siblingPipeline } from './pipelines.ts'
 import { rangeAggregations } from './ranges.ts'
 import { significantAggregations } from './significant.ts'
 import { termsAggregations } from './terms.ts'
@@ -98,13 +98,12 @@ function results(aggregations: readonly Aggregation[], groups: readonly Group[],
   for (const aggregation of aggregations) {
     if (isPipeline(aggregation.kind)) continue
     const { type, body } = run.profiles ? profiled(aggregation, groups, run) : aggregators[aggregation.kind](aggregation, groups, run)
-    for (const pipeline of aggregation.subs.filter(({ kind }) => isPipeline(kind))) parentPipeline(pipeline, body, run)
+    for (const pipeline of inOrder(aggregation.subs)) if (pipelineNames.parents.includes(pipeline.kind)) parentPipeline(pipeline, body, run)
     plain.set(aggregation.name, body)
     run.types?.set(body, type)
     shown[aggregation.name] = withMeta(body, aggregation.meta)
   }
-  for (const pipeline of aggregations) {
-    if (!isPipeline(pipeline.kind)) continue
+  for (const pipeline of inOrder(aggregations)) {
     if (pipelineNames.parents.includes(pipeline.kind)) {
       if (run.isTop) refuseAtTop(pipeline)
       continue

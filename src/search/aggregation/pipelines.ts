@@ -2,9 +2,12 @@
 import { illegalArgument, invalidRequest, parsingError, SearchError } from '../api/errors.ts'
 import { double } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
+import { formatterOf } from '../results/field-values.ts'
+import { millisecondsOf } from '../units.ts'
 import type { Aggregation, Result, Run } from './aggregation.ts'
 import { extendedStats, statisticsOf } from './metrics.ts'
-import { valueAt } from './terms.ts'
+import { modelFunction, scriptedFunction } from './moving-windows.ts'
+import { compareKeys, valueAt } from './terms.ts'
 
 export const pipelineNames = {
   /** Parent aggregations, which change the buckets of the enclosing aggregation. */
@@ -30,9 +33,9 @@ function bucketsOf(body: Json): Json[] {
   if (buckets !== null && typeof buckets === 'object') return Object.entries(buckets).map(([key, bucket]) => ({ key, ...(bucket as Json) }))
   return []
 }
-/** For empty buckets: `skip` leaves them out, `insert_zeros` uses 0. */
+/** NaN for a gap: a bucket without a value, or without documents unless the policy is `keep_values`. `insert_zeros` has no gaps. */
 function valueOf(bucket: Json, path: string, gapPolicy: unknown): number {
-  const value = bucket.doc_count === 0 && path !== '_count' ? NaN : valueAt(bucket, path)
+  const value = bucket.doc_count === 0 && path !== '_count' && path !== '_key' && gapPolicy !== 'keep_values' ? NaN : valueAt(bucket, path)
   return Number.isNaN(value) && gapPolicy === 'insert_zeros' ? 0 : value
 }
 const needPath = ({ body, name }: Aggregation): string => {
@@ -45,35 +48,54 @@ export function refuseAtTop({ kind, name, body }: Aggregation): never {
   if (kind.startsWith('moving') && Number(body.window ?? 5) <= 0) throw illegalArgument('[window] must be a positive, non-zero integer.')
   throw invalidRequest(`${kind} aggregation [${name}] must be declared inside of another aggregation`)
 }
+/** The name of the aggregation with which a path begins. */
+const firstOf = (path: unknown): string => String(path).split(/[>.[]/)[0]
+/** Each pipeline comes after the one whose results it reads, and `bucket_sort` after all. */
+export function inOrder(aggregations: readonly Aggregation[]): Aggregation[] {
+  // Most buckets have none, and each of them asks.
+  if (!aggregations.some(({ kind }) => isPipeline(kind))) return []
+  const pipelines = new Map(aggregations.filter(({ kind }) => isPipeline(kind)).map((one) => [one.name, one]))
+  const ordered: Aggregation[] = []
+  const add = (one: Aggregation | undefined): void => {
+    if (!one || !pipelines.delete(one.name)) return
+    add(pipelines.get(firstOf(one.body.buckets_path)))
+    ordered.push(one)
+  }
+  for (const one of pipelines.values()) if (one.kind !== 'bucket_sort') add(one)
+  return [...ordered, ...pipelines.values()]
+}
+const unitsMs: Readonly<Record<string, string>> = { 'second': '1s', 'minute': '1m', 'hour': '1h', 'day': '1d', 'week': '7d', '1w': '7d' }
+
 export function parentPipeline(pipeline: Aggregation, around: Json, run: Run): void {
   const { body, name, kind } = pipeline
-  const buckets = bucketsOf(around)
+  const buckets = Object.values(around.buckets ?? []) as Json[]
   const policy = body.gap_policy ?? 'skip'
-  const put = (bucket: Json, value: number): void => {
-    const result = { value: double(value) }
+  const format = body.format === undefined ? undefined : formatterOf(run.node.indices.tools.formats, undefined, String(body.format))
+  const put = (bucket: Json, value: number, more: Json = {}): void => {
+    const result = Number.isNaN(value)
+      ? { value: null, ...more }
+      : { value: double(value), ...(format && { value_as_string: format.number(value) }), ...more }
     run.types?.set(result, kind === 'derivative' ? 'derivative' : 'simple_value')
     bucket[name] = result
   }
   switch (kind) {
     case 'derivative': {
       const path = needPath(pipeline)
-      let last = NaN
-      for (const bucket of buckets) {
-        const value = valueOf(bucket, path, policy)
-        if (Number.isNaN(value)) continue
-        if (!Number.isNaN(last)) put(bucket, value - last)
-        last = value
+      const unitMs = body.unit === undefined ? undefined : millisecondsOf(unitsMs[String(body.unit)] ?? body.unit, 'unit')
+      // The first bucket has no derivative that another one could read.
+      const read = buckets.filter((bucket) => path.startsWith('_') || path in bucket || firstOf(path) in bucket)
+      for (const [index, bucket] of read.entries()) {
+        if (index === 0) continue
+        const value = valueOf(bucket, path, policy) - valueOf(read[index - 1], path, policy)
+        const perUnit = unitMs && (value * unitMs) / (valueAt(bucket, '_key') - valueAt(read[index - 1], '_key'))
+        put(bucket, value, perUnit === undefined ? {} : { normalized_value: Number.isNaN(perUnit) ? null : double(perUnit) })
       }
       return
     }
     case 'cumulative_sum': {
       const path = needPath(pipeline)
       let sum = 0
-      for (const bucket of buckets) {
-        const value = valueOf(bucket, path, 'insert_zeros')
-        sum += Number.isNaN(value) ? 0 : value
-        put(bucket, sum)
-      }
+      for (const bucket of buckets) put(bucket, (sum += valueOf(bucket, path, 'insert_zeros')))
       return
     }
     case 'serial_diff': {
@@ -90,9 +112,13 @@ export function parentPipeline(pipeline: Aggregation, around: Json, run: Run): v
       const orders = ([sort].flat() as (string | Json)[]).flatMap((one): [string, unknown][] =>
         typeof one === 'string' ? [[one, 'asc']] : Object.entries(one),
       )
-      const sorted = [...buckets].sort((a, b) => {
+      const hasValues = (bucket: Json): boolean => orders.every(([path]) => path === '_key' || !Number.isNaN(valueOf(bucket, path, policy)))
+      const sorted = buckets.filter(hasValues).sort((a, b) => {
         for (const [path, order] of orders) {
-          const difference = path === '_key' ? (a.key! < b.key! ? -1 : a.key! > b.key! ? 1 : 0) : valueAt(a, path) - valueAt(b, path)
+          const difference =
+            path === '_key' && typeof a.key === 'string'
+              ? compareKeys(a.key, String(b.key))
+              : valueOf(a, path, policy) - valueOf(b, path, policy)
           const direction = typeof order === 'object' && order !== null ? (order as Json).order : order
           if (difference !== 0) return direction === 'desc' ? -difference : difference
         }
@@ -102,44 +128,22 @@ export function parentPipeline(pipeline: Aggregation, around: Json, run: Run): v
       return
     }
     case 'moving_fn':
-    case 'moving_avg':
-      movingFunction(pipeline, buckets)
+    case 'moving_avg': {
+      const size = Number(body.window ?? 5)
+      if (size <= 0) throw illegalArgument(`[window] must be a positive, non-zero integer.`)
+      const calculate = kind === 'moving_fn' ? scriptedFunction(body) : modelFunction(body)
+      const path = needPath(pipeline)
+      // Gaps get no result, and take no place in a window.
+      const filled = buckets.filter((bucket) => !Number.isNaN(valueOf(bucket, path, policy)))
+      const values = filled.map((bucket) => valueOf(bucket, path, policy))
+      for (const [index, bucket] of filled.entries()) {
+        const end = index + Number(body.shift ?? 0)
+        if (kind === 'moving_fn' || index > 0) put(bucket, calculate(values.slice(Math.max(0, end - size), Math.max(0, end))))
+      }
       return
+    }
     default:
       throw parsingError(`[${kind}] needs scripts, which this server does not run`)
-  }
-}
-
-const windowFunctions: Readonly<Record<string, (values: readonly number[]) => number>> = {
-  max: (values) => (values.length === 0 ? NaN : Math.max(...values)),
-  min: (values) => (values.length === 0 ? NaN : Math.min(...values)),
-  sum: (values) => values.reduce((sum, value) => sum + value, 0),
-  unweightedAvg: (values) => (values.length === 0 ? NaN : values.reduce((sum, value) => sum + value, 0) / values.length),
-  linearWeightedAvg: (values) => {
-    const total = values.reduce((sum, value, index) => sum + value * (index + 1), 0)
-    return values.length === 0 ? NaN : total / ((values.length * (values.length + 1)) / 2)
-  },
-}
-/** Of the scripts, only calls of `MovingFunctions` are supported. */
-function movingFunction(pipeline: Aggregation, buckets: readonly Json[]): void {
-  const { window, script = 'MovingFunctions.unweightedAvg(values)', shift = 0 } = pipeline.body
-  const size = Number(window ?? 5)
-  if (size <= 0) throw illegalArgument(`[window] must be a positive, non-zero integer.`)
-  const text = typeof script === 'object' && script !== null ? String((script as Json).source) : String(script)
-  const called = /^\s*MovingFunctions\.(\w+)\(values\)\s*;?\s*$/.exec(text)
-  const calculate = called ? windowFunctions[called[1]] : undefined
-  if (!calculate)
-    throw parsingError(
-      `[moving_fn] understands only ${Object.keys(windowFunctions)
-        .map((one) => `MovingFunctions.${one}(values)`)
-        .join(', ')}`,
-    )
-  const values = buckets.map((bucket) => valueOf(bucket, needPath(pipeline), pipeline.body.gap_policy ?? 'skip'))
-  for (const [index, bucket] of buckets.entries()) {
-    const end = index + Number(shift)
-    const seen = values.slice(Math.max(0, end - size), Math.max(0, end)).filter((value) => !Number.isNaN(value))
-    const value = calculate(seen)
-    bucket[pipeline.name] = { value: Number.isNaN(value) ? null : double(value) }
   }
 }
 

@@ -170,32 +170,24 @@ export function typePrefix({ field }: Source): string {
 
 export const compareKeys = (a: Key, b: Key): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** A number inside a bucket: `price`, `stats.avg`, `filter>price.sum`. */
+/** A number inside a bucket: `price`, `stats.avg`, `percentiles[99.9]`, `filter>price.sum`, `filter>_count`. */
 export function valueAt(bucket: Json, path: string): number {
-  if (path === '_count') return bucket.doc_count as number
-  let at: unknown = bucket
-  const [walk, ...metric] = path.includes('[') ? [path] : splitMetric(path)
-  for (const step of walk.split('>')) {
-    const key = /^(.*)\[(.*)\]$/.exec(step)
-    at = (at as Json | undefined)?.[key ? key[1] : step]
-  }
-  if (at === undefined) return NaN
-  const found = at as Json
-  const name = metric[0] ?? 'value'
-  if (name === '_count' || name === 'doc_count') return found.doc_count as number
-  const value =
-    found[name] ??
-    (found.values as Json | undefined)?.[name] ??
-    (found.values as Json | undefined)?.[`${name}.0`] ??
-    (name === 'value' ? found.doc_count : undefined)
-  return value instanceof Double ? value.value : value === null || value === undefined ? NaN : Number(value)
+  const steps = path.split('>')
+  const last = steps.pop()!
+  let at: Json | undefined = bucket
+  for (const step of steps) at = at?.[step] as Json | undefined
+  if (last === '_count' || last === '_key') return plainNumber(at?.[last === '_key' ? 'key' : 'doc_count'])
+  const [, name, metric = 'value'] = (at && last in at ? null : (/^(.*)\[(.*)\]$/.exec(last) ?? /^(.*?)\.(.*)$/.exec(last))) ?? ['', last]
+  const found = at?.[name] as Json | undefined
+  if (found === undefined) return NaN
+  if (metric === '_count' || (metric === 'value' && !('value' in found))) return plainNumber(found.doc_count)
+  if (metric === 'std_upper' || metric === 'std_lower')
+    return plainNumber((found.std_deviation_bounds as Json | undefined)?.[metric.slice(4)])
+  const { values } = found
+  if (Array.isArray(values)) return plainNumber((values as Json[]).find(({ key }) => plainNumber(key) === Number(metric))?.value)
+  return plainNumber(found[metric] ?? (values as Json | undefined)?.[metric] ?? (values as Json | undefined)?.[`${metric}.0`])
 }
-function splitMetric(path: string): [string, ...string[]] {
-  const last = path.split('>').at(-1)!
-  const dot = last.indexOf('.')
-  if (dot === -1) return [path]
-  return [path.slice(0, path.length - last.length + dot), last.slice(dot + 1)]
-}
+const plainNumber = (value: unknown): number => (value instanceof Double ? value.value : Number(value ?? NaN))
 
 type Order = readonly { path: string; isDescending: boolean }[]
 export function orderOf(given: unknown): Order {
