@@ -15,6 +15,7 @@ type Key = TermsKey | null
 interface KeySource {
   readonly name: string
   readonly isDescending: boolean
+  readonly isMissingFirst: boolean
   /** The keys of each document, by group. */
   keys(groups: readonly Group[]): Map<number, Key[]>[]
   shown(key: Key): unknown
@@ -52,6 +53,7 @@ function keySource(name: string, kind: string, body: Json, run: Run): KeySource 
   return {
     name,
     isDescending,
+    isMissingFirst: body.missing_order === 'first' || (body.missing_order !== 'last' && !isDescending),
     shown,
     read: (value) => {
       if (value === null) {
@@ -114,9 +116,11 @@ export const compositeAggregations: Readonly<Record<string, Aggregator>> = {
         return source.read((after as Json)[source.name])
       })
     const compare = (a: readonly Key[], b: readonly Key[]): number => {
-      for (const [index, { isDescending }] of all.entries()) {
+      for (const [index, { isDescending, isMissingFirst }] of all.entries()) {
         const [left, right] = [a[index], b[index]]
-        const order = left === right ? 0 : left === null ? -1 : right === null ? 1 : compareKeys(left, right)
+        if (left === right) continue
+        if (left === null || right === null) return (left === null) === isMissingFirst ? -1 : 1
+        const order = compareKeys(left, right)
         if (order !== 0) return isDescending ? -order : order
       }
       return 0

@@ -90,7 +90,8 @@ export const filterAggregations: Readonly<Record<string, Aggregator>> = {
         scores: { bits: view.visible, scores: 1 },
       })),
     )
-    return { type: 'global', body: counted(aggregation, all, run) }
+    const shown = all.flatMap((group) => (group.context.aliasFilter === undefined ? group : matching([group], group.context.aliasFilter)))
+    return { type: 'global', body: counted(aggregation, shown, run) }
   },
   missing: (aggregation, groups, run) => {
     const path = needField(aggregation)

@@ -12,7 +12,7 @@ import { searchRequest } from '../results/search-request.ts'
 import { sorterFor } from '../results/sort.ts'
 import { mergeHits, topOfSegment } from '../results/top-hits.ts'
 import { documentCount, needField, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
-import { eachNumber, fieldFor, sourceOf, type Source } from './value-source.ts'
+import { eachNumber, fieldFor, pathIn, sourceOf, type Source, type TakeNumber } from './value-source.ts'
 import { addressText } from '../mapping/ip-address.ts'
 
 interface Statistics {
@@ -115,7 +115,7 @@ export function extendedStats(found: Statistics, sigma = 2): Json {
 }
 
 /** Calls `take` with the numbers of the indices in which the field has numbers. Returns the groups of the other indices. */
-function takeNumbers(aggregation: Aggregation, groups: readonly Group[], run: Run, take: (value: number) => void): Group[] {
+function takeNumbers(aggregation: Aggregation, groups: readonly Group[], run: Run, take: TakeNumber): Group[] {
   const path = needField(aggregation)
   const contexts = run.contexts.filter(({ index }) => /numbers|pairs/.test(columnField(index, path)?.storage ?? ''))
   if (contexts.length === 0) return [...groups]
@@ -132,9 +132,12 @@ function takeNumbers(aggregation: Aggregation, groups: readonly Group[], run: Ru
 /** Exact. Elasticsearch estimates from 3,000 values on. */
 function cardinality(aggregation: Aggregation, groups: readonly Group[], run: Run): number {
   const path = needField(aggregation)
+  if (path === '_index') return new Set(groups.filter(({ documents }) => documents.length > 0).map(({ context }) => context)).size
   const missing = aggregation.body.missing
   const values = new Set<unknown>()
-  for (const { view, documents, context } of takeNumbers(aggregation, groups, run, (value) => values.add(value))) {
+  for (const { view, documents, context } of takeNumbers(aggregation, groups, run, (value, _place, _group, low) =>
+    values.add(low === 0 ? value : `${value} ${low}`),
+  )) {
     const part = view.segment.part(context.field(path)?.path ?? path)
     if (!part || part.kind !== 'terms') {
       if (missing !== undefined && documents.length > 0) values.add(String(missing))
@@ -156,6 +159,7 @@ function cardinality(aggregation: Aggregation, groups: readonly Group[], run: Ru
 
 function valueCount(aggregation: Aggregation, groups: readonly Group[], run: Run): number {
   const path = needField(aggregation)
+  if (path === '_index') return documentCount(groups)
   let count = 0
   for (const { view, documents, context } of takeNumbers(aggregation, groups, run, () => count++)) {
     const part = view.segment.part(context.field(path)?.path ?? path)
@@ -298,8 +302,8 @@ export const metricAggregations: Readonly<Record<string, Aggregator>> = {
     const field = fieldFor(run, path)
     const lengths: number[] = []
     const letters = new Map<string, number>()
-    for (const { view, documents } of groups) {
-      const part = view.segment.terms(path)
+    for (const { view, documents, context } of groups) {
+      const part = view.segment.terms(pathIn({ context }, { path }))
       if (!part) continue
       for (const document of documents) {
         const from = part.starts ? part.starts[document] : document

@@ -6,7 +6,7 @@ import { addressTerm, addressText, blockBounds } from '../mapping/ip-address.ts'
 import { distance, metresIn, placeOf } from '../mapping/geo-point.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
-import { dateOf, eachNumber, sourceOf } from './value-source.ts'
+import { dateOf, eachNumber, pathIn, sourceOf } from './value-source.ts'
 
 interface Range {
   key?: string
@@ -119,7 +119,7 @@ export const rangeAggregations: Readonly<Record<string, Aggregator>> = {
     }))
     const body = rangesBody(aggregation, ranges, groups, run, (take) => {
       for (const [index, group] of groups.entries()) {
-        const part = group.view.segment.numbers(source.path)
+        const part = group.view.segment.numbers(pathIn(group, source))
         if (!part) continue
         const { values, starts, lows } = part
         for (const [place, document] of group.documents.entries()) {
@@ -148,8 +148,9 @@ export const rangeAggregations: Readonly<Record<string, Aggregator>> = {
     )
     const buckets = new Buckets(groups, aggregation.subs.length > 0)
     buckets.grow(ranges.length)
-    for (const [index, { view, documents }] of groups.entries()) {
-      const part = view.segment.terms(source.path)
+    for (const [index, group] of groups.entries()) {
+      const { view, documents } = group
+      const part = view.segment.terms(pathIn(group, source))
       if (!part) continue
       for (const [place, document] of documents.entries()) {
         const begin = part.starts ? part.starts[document] : document

@@ -9,7 +9,7 @@ import { addressTerm } from '../mapping/ip-address.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
 import { NumberBuckets, TermBuckets } from './value-buckets.ts'
-import { dateOf, eachNumberOf, columnOf, sourceOf, type Source } from './value-source.ts'
+import { dateOf, eachNumberOf, columnOf, pathIn, sourceOf, type Source } from './value-source.ts'
 
 /** A long above 2^53 is a bigint. */
 export type Key = string | number | bigint
@@ -262,9 +262,9 @@ function addEmpty(buckets: ValueBucket[], contexts: readonly QueryContext[], sou
   if (source.path === '_index')
     for (const { index } of contexts)
       if (!known.has(index.name) && accepts(index.name)) buckets.push({ key: index.name, count: 0, groups: () => [] })
-  const views = new Set(contexts.flatMap(({ searcher }) => searcher.views))
-  for (const { segment } of views) {
-    const part = segment.part(source.path)
+  const views = new Map(contexts.flatMap((context) => context.searcher.views.map((view) => [view, pathIn({ context }, source)])))
+  for (const [{ segment }, path] of views) {
+    const part = segment.part(path)
     if (part?.kind !== 'terms' && part?.kind !== 'numbers') continue
     const keys =
       part.kind === 'terms'

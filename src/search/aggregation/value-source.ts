@@ -69,6 +69,8 @@ export function sourceOf(aggregation: Pick<Aggregation, 'kind' | 'body'>, run: R
             : Number(missing),
   }
 }
+/** The path of the values in the segments of a group. The request may name an alias of the field. */
+export const pathIn = ({ context }: Pick<Group, 'context'>, { path }: Pick<Source, 'path'>): string => context.field(path)?.path ?? path
 /** The date in a text, with date math. */
 export function dateOf(run: Run, field: Field | undefined, value: unknown, format: unknown, zone: unknown, isUp = false): number {
   if (typeof value === 'number' && format === undefined) return field?.dateFormat?.parse(String(value))?.ms ?? value
@@ -90,8 +92,9 @@ export function eachRange(
   source: Source,
   take: (from: number, to: number, place: number, group: number) => void,
 ): void {
-  for (const [index, { view, documents }] of groups.entries()) {
-    const part = view.segment.numbers(source.path)
+  for (const [index, group] of groups.entries()) {
+    const { view, documents } = group
+    const part = view.segment.numbers(pathIn(group, source))
     if (!part) continue
     const { values, starts, lows } = part
     for (const [place, document] of documents.entries()) {
@@ -102,7 +105,7 @@ export function eachRange(
   }
 }
 
-type TakeNumber = (value: number, place: number, group: number, low: number) => void
+export type TakeNumber = (value: number, place: number, group: number, low: number) => void
 
 /**
  * Calls `take` with each number of each document. `place`: the index of the document in its group. `low`: the digits of a long that a

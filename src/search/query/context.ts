@@ -34,6 +34,8 @@ export class QueryContext {
   readonly named = new Map<string, Query>()
   /** The requests for `inner_hits`, by name. */
   readonly innerHits = new Map<string, { path: string; query: Query; options: Json }>()
+  /** The filter of the aliases by which the request names the index. */
+  aliasFilter: unknown
   /** The whole query, for highlighting. */
   topQuery: Query | undefined
   readonly #found = new WeakMap<Query, Map<SegmentView, Matches>>()

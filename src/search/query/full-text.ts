@@ -103,7 +103,7 @@ function joined(clauses: readonly Query[], options: Json): Query {
 function matchPhrase(context: QueryContext, path: string, text: unknown, options: Json, isPrefix = false): Query {
   const field = context.field(path)
   const boost = boostOf(options)
-  if (!field) return matchNone
+  if (!field) return path.startsWith('_') ? valueQuery(context, path, text, boost) : matchNone
   if (field.storage !== 'text')
     return leniently(
       options,

@@ -359,9 +359,10 @@ export const termQueries: Readonly<Record<string, (body: unknown, context: Query
   prefix: (body, context) => {
     const { path, options } = fieldBody('prefix', body, 'value')
     checkOptions('prefix', options, 'value prefix rewrite case_insensitive')
+    const value = String(options.value ?? options.prefix)
+    if (path === '_index') return valueQuery(context, path, `${value}*`, boostOf(options))
     const field = context.field(path)
     if (!field) return matchNone
-    const value = String(options.value ?? options.prefix)
     const given = field.normalize ? field.normalize(value) : value
     const lower = given.toLowerCase()
     return patternQuery(

@@ -49,7 +49,8 @@ export function formatterOf(formats: DateFormats, field: Field | undefined, form
       : undefined
   return {
     number: (high, low = 0) => {
-      if (date) return isEpoch && zone === undefined ? date.format(high, 'UTC', low) : date.format(high, zone, low)
+      // An average has a fraction.
+      if (date) return date.format(Math.trunc(high), isEpoch ? (zone ?? 'UTC') : zone, low)
       if (type === 'boolean') return high !== 0
       if (decimal) return decimal(high)
       return isFraction(type) ? double(high) : exactNumber(high, low)

@@ -364,6 +364,7 @@ export function prepare(
   const asked =
     request.query === undefined || request.query === null ? constant(1, (view) => view.visible) : compiled(context, request.query)
   context.topQuery = asked
+  context.aliasFilter = filter
   const restriction = filter === undefined ? undefined : context.compile(filter)
   const query = restriction ? boolOf({ must: [asked], filter: [restriction] }) : asked
   const boosts = request.indicesBoost as { name: string; boost: number }[]

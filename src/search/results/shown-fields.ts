@@ -80,10 +80,13 @@ export function sourceFields(
       if (values.length > 0) shown[path] = values
     }
     if (includeUnmapped)
-      for (const [path, values] of leavesOf(source, '')) if (!context.field(path) && wildcard(pattern).test(path)) shown[path] = values
+      for (const [path, values] of leavesOf(source, '')) if (!isInField(context, path) && wildcard(pattern).test(path)) shown[path] = values
   }
   return shown
 }
+/** `lat` and `lon` are parts of a mapped point, and no fields of their own. */
+const isInField = (context: QueryContext, path: string): boolean =>
+  context.field(path) !== undefined || (path.includes('.') && isInField(context, path.slice(0, path.lastIndexOf('.'))))
 function valuesOf(context: QueryContext, field: Field, path: string, format: string | undefined, source: unknown): unknown[] {
   let from = path === field.path ? path : field.path
   let given = valuesAt(source, from)

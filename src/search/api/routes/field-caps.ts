@@ -67,6 +67,10 @@ const isObject = (type: string): boolean => type === 'object' || type === 'neste
 function capabilitiesOf(index: Index): Map<string, Capability> {
   const found = new Map(Object.entries(metadataFields))
   collect(((index.mapping.toJson() as Mapping)['properties'] ?? {}) as Mapping, '', found)
+  for (const { type, path, params } of index.mapping.fields) {
+    const target = type === 'alias' ? found.get(String(params.path)) : undefined
+    if (target) found.set(path, target)
+  }
   return found
 }
 
