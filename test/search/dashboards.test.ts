@@ -34,6 +34,13 @@ test.each([
   [{ cardinality: { field: '_index' } }, { value: 1 }],
   [{ cardinality: { field: 'place' } }, { value: 2 }],
   [{ cardinality: { field: 'trace' } }, { value: 2 }],
+  [{ geohash_grid: { field: 'place', precision: '3' } }, { buckets: [{ key: 'u0z', doc_count: 1 }, { key: 'f2y' }] }],
+  [
+    { geotile_grid: { field: 'place', precision: 3, bounds: { top_left: [0, 60], bottom_right: [20, 0] } } },
+    { buckets: [{ key: '3/4/2' }] },
+  ],
+  [{ geo_centroid: { field: 'place' } }, { location: { lat: 50, lon: -30 }, count: 2 }],
+  [{ geo_bounds: { field: 'place' } }, { bounds: { top_left: { lat: 50, lon: -70 }, bottom_right: { lat: 50, lon: 10 } } }],
   [{ avg: { field: 'at' } }, { value_as_string: '1970-01-01T00:00:00.000Z' }],
   [
     { composite: { sources: [{ level: { terms: { field: 'level', missing_bucket: true, missing_order: 'last' } } }] } },

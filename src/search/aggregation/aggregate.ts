@@ -12,6 +12,7 @@ import { metricAggregations } from './metrics.ts'
 import { checkAggregationOptions } from './options.ts'
 import { percentileAggregations } from './percentiles.ts'
 import { inOrder, isPipeline, parentPipeline, pipelineNames, refuseAtTop, siblingPipeline } from './pipelines.ts'
+import { placeAggregations } from './places.ts'
 import { rangeAggregations } from './ranges.ts'
 import { significantAggregations } from './significant.ts'
 import { termsAggregations } from './terms.ts'
@@ -24,6 +25,7 @@ const aggregators: Readonly<Record<string, Aggregator>> = {
   ...histogramAggregations,
   ...dateAggregations,
   ...rangeAggregations,
+  ...placeAggregations,
   ...filterAggregations,
   ...compositeAggregations,
 }

@@ -8,6 +8,7 @@ import type { Aggregation } from './aggregation.ts'
 
 const isNumber = ({ storage }: Field): boolean => storage === 'numbers'
 const isNumberOrRange = (field: Field): boolean => isNumber(field) || field.type.endsWith('_range')
+const isPoint = ({ type }: Field): boolean => type === 'geo_point'
 const isSingle = ({ storage }: Field): boolean => storage !== 'pairs'
 const numeric = `avg sum min max stats extended_stats weighted_avg percentiles percentile_ranks median_absolute_deviation range date_range
   auto_date_histogram variable_width_histogram`.split(/\s+/)
@@ -21,7 +22,11 @@ const takes: Readonly<Record<string, (field: Field) => boolean>> = {
   rare_terms: isSingle,
   significant_terms: isSingle,
   ip_range: ({ type }) => type === 'ip',
-  geo_distance: ({ type }) => type === 'geo_point',
+  geo_distance: isPoint,
+  geohash_grid: isPoint,
+  geotile_grid: isPoint,
+  geo_bounds: isPoint,
+  geo_centroid: isPoint,
 }
 
 /** Throws the error of the shard. The depth of a bucket does not matter, nor whether it has documents. */
