@@ -62,3 +62,12 @@ test('the coordinates of a point are no unmapped fields', async () => {
   const { hits } = await search({ fields: [{ field: 'place*', include_unmapped: true }] })
   expect(Object.keys(hits.hits[0].fields)).toEqual(['place'])
 })
+
+test('a nested aggregation inside another one counts only the objects of its own parent', async () => {
+  const properties = { orders: { type: 'nested', properties: { items: { type: 'nested' } } } }
+  await server.call('PUT', '/shop', { mappings: { properties } })
+  await server.call('PUT', '/shop/_doc/1?refresh=true', { orders: [1, 2].map((id) => ({ id, items: [{ id }] })) })
+  const byOrder = { terms: { field: 'orders.id' }, aggs: { items: { nested: { path: 'orders.items' } } } }
+  const one = await aggregated({ nested: { path: 'orders' }, aggs: { byOrder } }, 'shop')
+  expect(one.byOrder.buckets).toMatchObject([{ items: { doc_count: 1 } }, { items: { doc_count: 1 } }])
+})

@@ -65,10 +65,17 @@ function nested(aggregation: Aggregation, groups: readonly Group[], run: Run): J
     const { segment } = group.view
     const children = documentsOf(segment, path)
     const documents = newBits(segment.size)
-    if (segment.roots)
-      for (const document of group.documents)
-        // The nested objects of a document are stored directly before it.
-        for (let at = document - 1; at >= 0 && !hasBit(segment.roots, at); at--) if (hasBit(children, at)) setBit(documents, at)
+    const { roots } = segment
+    const paths = segment.terms('_nested_path')
+    if (roots && paths) {
+      const pathOf = (at: number): number => (hasBit(roots, at) ? -1 : paths.ordinals[paths.starts ? paths.starts[at] : at])
+      for (const document of group.documents) {
+        // The nested objects of a document or of another nested object are stored between it and the previous one of its kind.
+        const own = pathOf(document)
+        for (let at = document - 1; at >= 0 && pathOf(at) !== -1 && pathOf(at) !== own; at--)
+          if (hasBit(children, at)) setBit(documents, at)
+      }
+    }
     return { ...group, documents: membersOf(documents) }
   })
   return counted(aggregation, below, run)
