@@ -52,6 +52,17 @@ describeWith(['elasticsearch'], 'random questions', () => {
     ],
     ['an update that is no object', '/random/_update/1', { doc: 'text' }],
     ['a misspelt limit of deletions', '/random/_delete_by_query', { query: { match_none: {} }, maxdocs: 1 }],
+    ['a new field with two types', '/mixed/_bulk', '{"index":{"_id":1}}\n{"n":[1,2.5]}\n{"index":{"_id":2}}\n{"n":"free again"}\n'],
+    ['a path with a type', '/random/_doc/_count', {}],
+    ['a misspelt option', '/random/_search', aggregated({ terms: { field: 'level', sise: 3 } })],
+    ['a misspelt setting', '/_template/odd', { index_patterns: ['none'], settings: { number_of_shard: 1 } }],
+    ['too many tokens', '/_analyze', { text: 'a '.repeat(10_001) }],
+    [
+      'too large a page of buckets',
+      '/random/_search',
+      aggregated({ composite: { size: 70_000, sources: [{ id: { terms: { field: 'id' } } }] } }),
+    ],
+    ['an index that cannot answer', '/empty,mixed/_search', aggregated({ terms: { field: 'n', include: [7] } })],
     ['a setting that is no time', '/_template/odd', { index_patterns: ['none'], settings: { refresh_interval: 'soon' } }],
   ])('both answer alike to %s', async (_, path, body) => {
     const [original, ours] = await both('POST', `${path}?filter_path=status,count,aggregations,items.*._id,items.*.status`, body)

@@ -43,3 +43,8 @@ test('a deletion in a bulk request creates no index', async () => {
   expect(body.items).toMatchObject([{ delete: { status: 404, error: { type: 'index_not_found_exception' } } }])
   expect(await status('HEAD', '/missing')).toBe(404)
 })
+
+test('a read block also holds for a single document', async () => {
+  await server.call('PUT', '/kept/_block/read')
+  expect(await status('GET', '/kept/_doc/1')).toBe(403)
+})

@@ -10,6 +10,7 @@ import { requestedSource, shownSource, sourceFilterOf, sourceFor, wholeSource, t
 import type { Index } from '../../searchable-index.ts'
 import { updateDocument } from '../../updates.ts'
 import {
+  checkBlock,
   checkConditions,
   deleteDocument,
   deletionIndex,
@@ -120,6 +121,7 @@ function readIndex(node: SearchNode, name: string): Index {
     throw illegalArgument(
       `alias [${name}] has more than one index associated with it [${indices.map((index) => index.name).join(', ')}], can't execute a single index op`,
     )
+  checkBlock(indices[0], 'read')
   return indices[0]
 }
 interface Reading {
