@@ -29,6 +29,12 @@ const scratchKept = 256 * 1024
  */
 const slowWriteMs = 10
 const slowWritesKept = 100
+/**
+ * An extended file has no blocks yet, so the fdatasync after a write into a new block also has to save the file system's records. Zeros
+ * allocate the blocks for many small groups at once. Larger groups reach a new block every time anyway, and would write everything twice.
+ */
+const zerosSize = 256 * 1024
+const smallGroupMax = 1024
 
 interface Waiter {
   readonly resolve: () => void
@@ -43,6 +49,8 @@ export class LogWriter {
   #file: DiskFile | undefined
   #position = 0
   #fileSize = 0
+  /** The file has blocks up to here. */
+  #writtenTo = 0
   /** The transactions that are not written yet, and the size of their log entries. */
   #waiting: Buffer[] = []
   #waitingSize = 0
@@ -169,6 +177,9 @@ export class LogWriter {
       this.#fileSize = end >= ahead ? end + preallocSize - (end % preallocSize) : ahead
       file.truncateSync(this.#fileSize)
     }
+    const zeros = this.#config.forceSync && size <= smallGroupMax && end > this.#writtenTo ? Math.min(zerosSize, this.#fileSize - end) : 0
+    if (zeros > 0) pieces.push(Buffer.alloc(zeros))
+    this.#writtenTo = Math.max(this.#writtenTo, end, end + zeros)
     await this.#write(file, pieces, from, size)
     this.#position = end
     this.batchSize.add(transactions.length)
@@ -188,8 +199,7 @@ export class LogWriter {
         'already exists, although it would begin with the next transaction. The folder was changed while the server was running',
       )
     }
-    this.#position = 0
-    this.#fileSize = 0
+    this.#position = this.#fileSize = this.#writtenTo = 0
     return file
   }
 

@@ -120,6 +120,36 @@ test.each([0, 65536])('groups and transactions larger than the preallocation (%i
   expect(count).toBe(10)
 })
 
+test('small groups are written into blocks that exist, and zeros never cover a transaction', async () => {
+  const disk = new SimulatedDisk()
+  const writes: { from: number; to: number }[] = []
+  const open = disk.open.bind(disk)
+  disk.open = async (path, mode) => {
+    const file = await open(path, mode)
+    const writeSync = file.writeSync.bind(file)
+    file.writeSync = (pieces, from) => {
+      writes.push({ from, to: from + Buffer.concat(pieces).length })
+      writeSync(pieces, from)
+    }
+    return file
+  }
+  const preallocSize = 400_000
+  const writer = new LogWriter({ ...host, disk }, '/', { preallocSize, forceSync: true, fsyncWarningMs: 1000 })
+  const transactions = Array.from({ length: 700 }, (_, index) => {
+    const header = { clientId: 1n, cxid: index, zxid: BigInt(index + 1), time: 1, type: 5 }
+    return encodeTransaction({ header, body: { type: 5, path: '/small', data: Buffer.alloc(600, index + 1), version: 1 } })
+  })
+  for (const [index, transaction] of transactions.entries()) {
+    writer.append(BigInt(index + 1), transaction)
+    await writer.flushed()
+  }
+  const extending = writes.filter(({ to }, index) => writes.slice(0, index).every((earlier) => earlier.to < to))
+  expect([writes.length, extending.length]).toEqual([700, 3])
+  const content = fileOf(transactions)
+  const padded = Buffer.concat([content], logHeaderSize + 2 * preallocSize)
+  expect(disk.peek('/log.1').equals(padded)).toBe(true)
+})
+
 test('a failed write rejects all waiting and later appends, and names the file', async () => {
   const writer = new LogWriter(host, join(folder, 'gone'), { preallocSize: 0, forceSync: true, fsyncWarningMs: 1000 })
   writer.append(1n, Buffer.alloc(40))
