@@ -1,6 +1,5 @@
 import { defineConfig } from 'vitest/config'
 
-// Foreign programs are heavy and share ports and caches: one file at a time.
 export default defineConfig({
   test: {
     include: ['test/interop/**/*.test.ts'],
@@ -13,8 +12,8 @@ export default defineConfig({
     // A failure shows whole values: often the print is all that is left of it.
     chaiConfig: { truncateThreshold: 0 },
     pool: 'forks',
-    maxWorkers: 1,
-    fileParallelism: false,
+    // One file alone leaves more than a third of two cores idle. Long runs measure memory and latency, so they do not share the machine.
+    maxWorkers: process.env.SOAK ? 1 : 2,
     reporters: ['default', './test/closing-line.ts'],
   },
 })
