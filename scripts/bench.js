@@ -2,7 +2,7 @@
  * `npm run bench [-- WHAT] [options]`: measures Ottla, and Apache's servers if their jars are available. `--help` after a WHAT lists its
  * options.
  */
-import { warnIfBusy } from './bench-processes.js'
+import { warnIfBusy, warnIfStolen } from './bench-processes.js'
 
 const benches = {
   'broker': ['./bench-broker.js', 'one broker (the default)'],
@@ -29,5 +29,8 @@ if (!Object.hasOwn(benches, what)) {
   console.error(`There is no benchmark called ${what}. Choose one of ${Object.keys(benches).join(', ')}`)
   process.exit(1)
 }
-if (!process.argv.includes('--help')) await warnIfBusy()
+if (!process.argv.includes('--help')) {
+  await warnIfBusy()
+  warnIfStolen()
+}
 await import(benches[what][0])
