@@ -27,6 +27,7 @@ import {
   stop,
   touchPages,
 } from './bench-processes.js'
+import { undisturbed } from './bench-stolen.js'
 
 const {
   quick,
@@ -111,20 +112,27 @@ async function measureStart(maker, run) {
 }
 
 /** Runs `job` and adds the CPU seconds of the broker. */
-async function withCpu({ port, broker }, job) {
-  const before = onLinux ? cpuSeconds(broker) : NaN
-  const result = await (typeof job === 'function' ? job() : load({ ...job, port }))
-  return { ...result, cpu: (onLinux ? cpuSeconds(broker) : NaN) - before }
+function withCpu({ port, broker }, job, prepare) {
+  return undisturbed(async () => {
+    const before = onLinux ? cpuSeconds(broker) : NaN
+    const result = await (typeof job === 'function' ? job() : load({ ...job, port }))
+    return { ...result, cpu: (onLinux ? cpuSeconds(broker) : NaN) - before }
+  }, prepare)
 }
 async function measureBatches(maker, server, run, words, records, size) {
   const bytes = (quick ? 256 : 512) * MiB
-  const topic = `t-${records}-${run + 2}`
   const note = (name, unit, value, better) => run >= 0 && figures.note(`${name}, ${words}`, unit, maker, value, better)
   const ports = [server.port]
-  await load({ kind: 'created', ports, topic, configs: { 'file.delete.delay.ms': 0 } })
-  // A virtual machine gives free memory back to its host soon.
-  touchPages(folder, bytes * 1.5)
-  const written = await withCpu(server, { kind: 'produce', topic, records, size, bytes, inFlight: 10, connections: 2 })
+  let topic
+  const newTopic = async (tries) => {
+    if (topic) await load({ kind: 'deleted', ports, topic })
+    topic = `t-${records}-${run + 2}-${tries}`
+    await load({ kind: 'created', ports, topic, configs: { 'file.delete.delay.ms': 0 } })
+    // A virtual machine gives free memory back to its host soon.
+    touchPages(folder, bytes * 1.5)
+  }
+  const produce = () => load({ kind: 'produce', port: server.port, topic, records, size, bytes, inFlight: 10, connections: 2 })
+  const written = await withCpu(server, produce, newTopic)
   note('produce', 'MB/s', written.bytes / 1e6 / written.seconds, 'more')
   note('produce, CPU', 's/GB', written.cpu / (written.bytes / 1e9))
   note('produce, p99', 'ms', written.p99)

@@ -105,20 +105,6 @@ export async function warnIfBusy() {
     )
 }
 
-/** The host of a virtual machine may give its cores to others, which no process here shows. Linux counts that time as stolen. */
-export function warnIfStolen() {
-  if (!onLinux) return
-  // user, nice, system, idle, iowait, irq, softirq, steal
-  const ticks = () => readFileSync('/proc/stat', 'utf8').split(/\s+/).slice(1, 9).map(Number)
-  const before = ticks()
-  process.once('exit', () => {
-    const used = ticks().map((count, index) => count - before[index])
-    const share = used[7] / used.reduce((sum, count) => sum + count)
-    if (share > 0.03)
-      process.stderr.write(`WARNING: the host of this machine took ${Math.round(share * 100)} % of its time away. Measure again later\n`)
-  })
-}
-
 /** The running load processes. */
 const loads = new Set()
 /**

@@ -11,6 +11,7 @@ import { Figures } from './bench-figures.js'
 import { cpuOf, kafkaServers } from './bench-kafka-servers.js'
 import { common, kafkaLibs, makersOf, optionsOf } from './bench-options.js'
 import { fetchJobs, freePort, load, machine, MiB, Processes, runToEnd, touchPages } from './bench-processes.js'
+import { undisturbed } from './bench-stolen.js'
 
 const listeners = ['PLAINTEXT', 'SASL_PLAINTEXT', 'SSL', 'SASL_SSL']
 const options = optionsOf('security', {
@@ -74,22 +75,33 @@ async function main() {
     for (const protocol of options.only ?? listeners)
       for (const cluster of clusters) {
         const { maker, ports } = cluster
-        const topic = `${protocol.toLowerCase()}-${run + 1}`
-        const at = { port: ports[protocol], topic, security: protocols[protocol] }
-        await load({ kind: 'placed', ports: [ports.PLAINTEXT], topic, isrSize: 1 })
-        // A virtual machine gives free memory back to its host soon.
-        touchPages(folder, bytes * 1.5)
-        const note = (name, unit, value, better) => run >= 0 && figures.note(`${protocol}: ${name}`, unit, maker, value, better)
-        for (const [name, job] of [['produce', { kind: 'produce', records: 500, size: 1000, bytes, inFlight: 8 }], ...fetchJobs(bytes)]) {
-          const before = cpuOf(cluster)
-          const { seconds, bytes: moved } = await load({ ...job, ...at })
-          note(name, 'MB/s', moved / 1e6 / seconds, 'more')
-          note(`${name}, CPU of the broker`, 's/GB', (cpuOf(cluster) - before) / (moved / 1e9))
+        const admin = { ports: [ports.PLAINTEXT] }
+        let topic
+        const newTopic = async (tries) => {
+          if (topic) await load({ kind: 'deleted', ...admin, topic })
+          topic = `${protocol.toLowerCase()}-${run + 1}-${tries}`
+          await load({ kind: 'placed', ...admin, topic, isrSize: 1 })
+          // A virtual machine gives free memory back to its host soon.
+          touchPages(folder, bytes * 1.5)
         }
-        const small = { kind: 'requests', size: 100, connections: 16, inFlight: 1, seconds: quick ? 1 : 2 }
-        const { seconds, requests } = await load({ ...small, ...at })
+        const measured = (job, prepare) =>
+          undisturbed(async () => {
+            const before = cpuOf(cluster)
+            const result = await load({ ...job, port: ports[protocol], topic, security: protocols[protocol] })
+            return { ...result, cpu: cpuOf(cluster) - before }
+          }, prepare)
+        const note = (name, unit, value, better) => run >= 0 && figures.note(`${protocol}: ${name}`, unit, maker, value, better)
+        for (const [name, job, prepare] of [
+          ['produce', { kind: 'produce', records: 500, size: 1000, bytes, inFlight: 8 }, newTopic],
+          ...fetchJobs(bytes),
+        ]) {
+          const { seconds, bytes: moved, cpu } = await measured(job, prepare)
+          note(name, 'MB/s', moved / 1e6 / seconds, 'more')
+          note(`${name}, CPU of the broker`, 's/GB', cpu / (moved / 1e9))
+        }
+        const { seconds, requests } = await measured({ kind: 'requests', size: 100, connections: 16, inFlight: 1, seconds: quick ? 1 : 2 })
         note('single records, 16 connections', '/s', requests / seconds, 'more')
-        await load({ kind: 'deleted', ports: [ports.PLAINTEXT], topic })
+        await load({ kind: 'deleted', ...admin, topic })
       }
   for (const cluster of clusters) await servers.stop(cluster)
   console.log(`${machine}\n\n${figures.table('one broker, batches of 500 × 1,000 B')}`)

@@ -2,7 +2,8 @@
  * `npm run bench [-- WHAT] [options]`: measures Ottla, and Apache's servers if their jars are available. `--help` after a WHAT lists its
  * options.
  */
-import { warnIfBusy, warnIfStolen } from './bench-processes.js'
+import { warnIfBusy } from './bench-processes.js'
+import { warnIfStolen } from './bench-stolen.js'
 
 const benches = {
   'broker': ['./bench-broker.js', 'one broker (the default)'],
