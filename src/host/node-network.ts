@@ -87,7 +87,7 @@ class NodeConnection implements Connection {
   }
   onData(take: (chunk: Buffer) => void, room?: () => Uint8Array): void {
     const handler = (chunk: Buffer): void => {
-      this.#polling?.received(this)
+      this.#polling?.received(this, chunk.length)
       take(chunk)
     }
     if (!this.#reads) {
@@ -140,7 +140,7 @@ class NodeConnection implements Connection {
     socket.uncork()
     return room
   }
-  /** Passes the bytes to the kernel without Node's stream, which costs a tenth of a small request. Returns how many it has taken. */
+  /** Passes the bytes to the kernel without Node's stream, which is 5 to 10 % of a small request. Returns how many it has taken. */
   #writeAtOnce(bytes: Uint8Array): number {
     if (this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0) return 0
     try {

@@ -8,6 +8,8 @@ import type { Clock, Timers } from './host.ts'
 const pollMsMax = 0.2
 /** After polling in vain again and again, only one response in so many is followed by another try. */
 const skippedMax = 1_000
+/** Larger requests keep the client's thread and the thread pool busy, which need the core more. */
+const requestSizeMax = 16 * 1024
 
 /** For the connections of one listener. Polling stops where it does not pay: with slow clients, several clients or no free core. */
 export class Polling {
@@ -21,12 +23,17 @@ export class Polling {
   /** Responses that were to be skipped after the last try, and those of them that are left. */
   #skipped = 0
   #left = 0
+  /** Bytes since the last response. */
+  #receivedSize = 0
 
   constructor(clock: Clock, timers: Pick<Timers, 'endOfTurn'>) {
     this.#clock = clock
     this.#timers = timers
   }
   responded(connection: object): void {
+    const isLarge = this.#receivedSize > requestSizeMax
+    this.#receivedSize = 0
+    if (isLarge) return
     if (this.#left > 0) this.#left--
     else if (this.#awaited === undefined) {
       this.#awaited = connection
@@ -34,7 +41,8 @@ export class Polling {
       if (!this.#isTurning) this.#turn()
     }
   }
-  received(connection: object): void {
+  received(connection: object, size: number): void {
+    this.#receivedSize += size
     if (this.#awaited === undefined) return
     // A client on the same core sends only when the system interrupts the polling, which is too late.
     this.#end(connection === this.#awaited && this.#clock.monotonic() <= this.#until)

@@ -4,7 +4,7 @@ import { Polling } from '../../src/host/polling.ts'
 const turnMs = 0.01
 
 /** An event loop whose turns take `turnMs`. */
-function aLoop() {
+function aLoop(requestSize = 100) {
   let now = 0
   let due: (() => void)[] = []
   const polling = new Polling({ now: () => now, monotonic: () => now }, { endOfTurn: (then) => void due.push(then) })
@@ -20,7 +20,7 @@ function aLoop() {
       for (const run of running) run()
     }
     now = end
-    polling.received(from)
+    polling.received(from, requestSize)
     return turns * turnMs
   }
   const awakeMs = (count: number, one: (index: number) => number): number =>
@@ -38,6 +38,13 @@ test('the loop falls asleep when the client stops', () => {
   const { exchange } = aLoop()
   exchange(client, 0.05)
   expect(exchange(client, 1_000)).toBeLessThan(0.25)
+})
+
+test('the loop sleeps between large requests', () => {
+  const { exchange, awakeMs } = aLoop(500_000)
+  // The size is known from the first request on.
+  awakeMs(2, () => exchange(client, 0.05))
+  expect(awakeMs(100, () => exchange(client, 0.05))).toBe(0)
 })
 
 test('slow clients and several clients cost less than a microsecond for each response', () => {
