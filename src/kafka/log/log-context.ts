@@ -4,6 +4,14 @@ import type { LargeReads } from './large-reads.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { RecentMemory } from './recent-batches.ts'
 
+export interface TruncatedLog {
+  readonly topic: string
+  readonly partition: number
+  readonly logDir: string
+  readonly logStartOffset: number
+  readonly recoveryPoint: number
+  readonly highWatermark: number
+}
 export interface LogContext {
   host: Host
   files: OpenFiles
@@ -16,6 +24,8 @@ export interface LogContext {
   readonly producerIdExpirationMs: number
   /** Runs `write` at the end of this turn of the event loop; with `isFirst` before the others. */
   writeAtEndOfTurn(write: () => void, isFirst: boolean): void
+  /** Makes the checkpoints fit a log that has lost records at its end. */
+  truncated(log: TruncatedLog): Promise<void>
   /** Takes the log directory offline. */
   directoryFailed(logDir: string, failure: Error): void
 }

@@ -2,6 +2,7 @@
 import type { Host, Lock } from '../../host/host.ts'
 import { readOffsets, writeOffsets, type PartitionOffset } from './checkpoint.ts'
 import { CorruptFileError } from './corrupt-file-error.ts'
+import type { TruncatedLog } from './log-context.ts'
 import { metaPropertiesText, parseMetaProperties, type MetaProperties } from './meta-properties.ts'
 import { directoryFile, parseDirectoryName } from './names.ts'
 
@@ -152,14 +153,38 @@ export class LogDirectory {
    */
   async forget(topic: string, partition: number, isHere: (name: string) => boolean): Promise<void> {
     this.cleanedTo.delete(`${topic}-${partition}`)
-    const isNamed = (offsets: readonly PartitionOffset[]): boolean =>
-      offsets.some((each) => each.partition === partition && each.topic === topic)
+    await this.#correct(
+      (entry) => entry.partition === partition && entry.topic === topic,
+      (offsets) => offsets.filter((entry) => isHere(`${entry.topic}-${entry.partition}`)),
+    )
+  }
+  /**
+   * Lowers the entries of a truncated log before it gets new records. After a crash, these would otherwise count as deleted, flushed or
+   * committed.
+   */
+  async lower({ topic, partition, logStartOffset, recoveryPoint, highWatermark }: TruncatedLog): Promise<void> {
+    const limits: Record<string, number | undefined> = {
+      [directoryFile.logStarts]: logStartOffset,
+      [directoryFile.recoveryPoints]: recoveryPoint,
+      [directoryFile.highWatermarks]: highWatermark,
+    }
+    const isTooHigh = (entry: PartitionOffset, file: string): boolean =>
+      entry.partition === partition && entry.topic === topic && entry.offset > (limits[file] ?? Infinity)
+    await this.#correct(isTooHigh, (offsets, file) =>
+      offsets.map((entry) => (isTooHigh(entry, file) ? { ...entry, offset: limits[file]! } : entry)),
+    )
+  }
+  /** Rewrites the checkpoints that have a stale entry. */
+  async #correct(
+    isStale: (entry: PartitionOffset, file: string) => boolean,
+    corrected: (offsets: readonly PartitionOffset[], file: string) => PartitionOffset[],
+  ): Promise<void> {
+    // A write that is under way may add such an entry.
+    await this.#writing
     await Promise.all(
       [...this.#checkpoints]
-        .filter(([, offsets]) => isNamed(offsets))
-        .map(([name]) =>
-          this.#write(name, () => (this.#checkpoints.get(name) ?? []).filter((each) => isHere(`${each.topic}-${each.partition}`))),
-        ),
+        .filter(([file, offsets]) => offsets.some((entry) => isStale(entry, file)))
+        .map(([file]) => this.#write(file, () => corrected(this.#checkpoints.get(file) ?? [], file))),
     )
   }
   /** Writes one file at a time, because each has a single temporary name, and only when its content has changed. */

@@ -110,6 +110,10 @@ export class LogManager {
         return (options.settingsNow?.() ?? options.settings)?.['producer.id.expiration.ms'] ?? producerIdExpirationMs
       },
       writeAtEndOfTurn: (write, isFirst) => turnWrites.add(write, isFirst),
+      async truncated(log) {
+        const directory = directories.find(({ path }) => path === log.logDir)
+        if (manager && directory) await manager.#inDirectory(directory, () => directory.lower(log))
+      },
       directoryFailed: (path, failure) => manager?.failDirectory(path, failure),
     }
     try {
@@ -149,11 +153,11 @@ export class LogManager {
   prefer(topic: string, partition: number, path: string): void {
     if (!this.get(topic, partition)) this.#preferred.set(`${topic}-${partition}`, withoutSlash(path))
   }
-  /** Every log directory has failed, so the broker cannot continue. */
   /** The number of failed log directories. */
   get offlineCount(): number {
     return this.#directories.filter(({ failure }) => failure).length
   }
+  /** Every log directory has failed, so the broker cannot continue. */
   get hasFailed(): boolean {
     return this.#directories.every(({ failure }) => failure)
   }

@@ -766,6 +766,7 @@ export class PartitionLog {
     })
     this.#producers.replicatedTo(this.#highWatermark)
     if (this.#epochs.truncateEnd(offset)) await this.#saveEpochs()
+    await this.#context.truncated(this)
   }
 
   /**

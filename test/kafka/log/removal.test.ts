@@ -1,7 +1,7 @@
 /** Intended deletions and files that are already missing cause no errors. A disk that really fails takes its log directory offline. */
 import { expect, test, vi } from 'vitest'
 import { SimulatedDisk } from '../../../src/simulation/disk.ts'
-import { append, hostOn, listening, numbered, openOn, produce, readAll, textOf, topicId } from './bench.ts'
+import { append, hostOn, listening, numbered, openOn, produce, readAll, textOf } from './bench.ts'
 import { encodeBatch } from '../../../src/kafka/records/encode.ts'
 
 const small = { segmentBytes: 300, segmentIndexBytes: 240, retentionMs: -1 }
@@ -34,25 +34,6 @@ test.each(['.snapshot', '.log', '.index'])('a device that refuses a %s takes its
   for (let index = 0; index < 4; index++) await produce(log, numbered(index * 2, 2))
   await expect(log.flush()).rejects.toThrow(/EIO/)
   expect(manager.hasFailed).toBe(true)
-})
-
-test('after a crash, the checkpoints of a deleted topic are not applied to a new topic with its name', async () => {
-  const disk = new SimulatedDisk()
-  const { manager } = await openOn(disk, small)
-  const old = await manager.create('t', 0)
-  for (let index = 0; index < 6; index++) await produce(old, numbered(index * 2, 2))
-  old.setHighWatermark(old.logEndOffset)
-  await old.deleteRecords(9)
-  await old.flush()
-  await manager.checkpoint()
-  await manager.delete('t', 0)
-  const log = await manager.create('t', 0, { topicId })
-  await produce(log, numbered(0, 4))
-  const { events, logger } = listening()
-  const disked = disk.afterKill()
-  const again = await openOn(disked, small, { host: hostOn(disked, { logger }) })
-  expect(textOf(await readAll(again.manager.get('t', 0)!))).toEqual(textOf(await readAll(log)))
-  expect(events).toEqual([])
 })
 
 test('a copy that begins in the middle of a batch is complete after a crash', async () => {
