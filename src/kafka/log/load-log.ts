@@ -132,8 +132,8 @@ export async function loadLog(context: LogContext, request: LoadRequest): Promis
         ? (position: number, size: number) => setTailAside(context, segment, position, size)
         : undefined
     const recovered = await recoverSegment(segment, { producers, epochs, indexIntervalBytes: config.indexIntervalBytes, keepTail })
-    // Only the last segment is longer than its batches: earlier ones were trimmed when the next one began.
-    const isPreallocated = config.preallocate && recovered.isUnused && index === segments.length - 1
+    // A crash may also come before an earlier segment is trimmed.
+    const isPreallocated = config.preallocate && recovered.isUnused
     if (recovered.cut > 0 && !isPreallocated) {
       log.warn('a segment was truncated at its first invalid batch', {
         file: segment.log.path,
@@ -146,8 +146,11 @@ export async function loadLog(context: LogContext, request: LoadRequest): Promis
     const next = segments[index + 1] as Segment | undefined
     // After a power failure a segment may exist although an older one has lost records. Apache's broker serves such a log with its gap. In
     // a compacted topic an empty last segment shows that the gap does not come from compaction: the log's end is lost.
+    // Nor does compaction leave preallocated room.
     const isGap =
-      next !== undefined && next.baseOffset > recovered.nextOffset && (hasNoGaps || (next.size === 0 && index === segments.length - 2))
+      next !== undefined &&
+      next.baseOffset > recovered.nextOffset &&
+      (hasNoGaps || isPreallocated || (next.size === 0 && index === segments.length - 2))
     if (!lostFrom && isGap && segment.baseOffset >= firstToRecover) {
       lostFrom = segment
       log.warn('a segment lost records in a power failure', {

@@ -16,6 +16,11 @@ export class SegmentRemoval {
   readonly #host: Host
   readonly #log: RemovedFrom
   readonly #snapshots: SnapshotFiles
+  /**
+   * Which segment has the renamed files, by base offset. After compaction or truncation a later segment has the same names, and its files
+   * replace those of the earlier one.
+   */
+  readonly #owners = new Map<number, { readonly segment: Segment; deletion?: Promise<unknown> }>()
 
   constructor(host: Host, log: RemovedFrom, snapshots: SnapshotFiles) {
     this.#host = host
@@ -28,19 +33,30 @@ export class SegmentRemoval {
    * files until then. Missing files are ignored.
    */
   async begin(gone: readonly Segment[], { snapshots }: { snapshots: boolean }): Promise<() => void> {
-    const names: string[] = []
+    const snapshotPaths: string[] = []
     for (const segment of gone) {
+      const earlier = this.#owners.get(segment.baseOffset)
+      this.#owners.set(segment.baseOffset, { segment })
+      if (earlier?.deletion) await earlier.deletion
       await segment.retire()
-      for (const path of segment.paths) names.push(nameOf(path))
       const snapshot = snapshots ? await this.#snapshots.retire(this.#log.directory, segment.baseOffset) : undefined
-      if (snapshot !== undefined) names.push(nameOf(snapshot))
+      if (snapshot !== undefined) snapshotPaths.push(snapshot)
     }
     return () =>
       this.#host.timers.set(this.#log.config.fileDeleteDelayMs, () => {
-        for (const segment of gone) segment.close()
-        for (const name of names) this.#host.disk.remove(`${this.#log.directory}/${name}`).catch(ignore)
+        for (const segment of gone) void this.#finish(segment)
+        void this.#delete(snapshotPaths)
       })
+  }
+  async #finish(segment: Segment): Promise<void> {
+    segment.close()
+    const owner = this.#owners.get(segment.baseOffset)
+    if (owner?.segment !== segment) return
+    await (owner.deletion = this.#delete(segment.paths))
+    if (this.#owners.get(segment.baseOffset) === owner) this.#owners.delete(segment.baseOffset)
+  }
+  #delete(paths: readonly string[]): Promise<unknown> {
+    return Promise.allSettled(paths.map((path) => this.#host.disk.remove(`${this.#log.directory}/${nameOf(path)}`)))
   }
 }
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
-const ignore = (): void => {}

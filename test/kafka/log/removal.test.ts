@@ -99,3 +99,47 @@ test('a compacted topic deletes old segments in every round of the cleaner, not 
   await vi.waitFor(() => expect(log.logStartOffset).toBe(log.activeSegment.baseOffset))
   await manager.close()
 })
+
+test('the files of a removed segment stay for the whole delay, also if an earlier segment had their names', async () => {
+  const disk = new SimulatedDisk()
+  const { manager, host } = await openOn(disk, { ...small, fileDeleteDelayMs: 1_000 })
+  const log = await manager.create('t', 0)
+  const removedAfter = async (ms: number): Promise<string[]> => {
+    host.pass(ms)
+    await new Promise((done) => setImmediate(done))
+    return disk.files().filter((path) => path.endsWith('.deleted'))
+  }
+  await produce(log, numbered(0, 2))
+  await log.startAt(0)
+  const files = await removedAfter(600)
+  expect(files).toContain('/logs/t-0/00000000000000000000.index.deleted')
+  await produce(log, numbered(0, 2))
+  await log.startAt(0)
+  expect((await removedAfter(600)).sort()).toEqual(files.sort())
+  expect(await removedAfter(400)).toEqual([])
+})
+
+test.each([
+  { policy: 'delete', isLost: false, events: [] },
+  {
+    policy: 'compact',
+    isLost: true,
+    events: ['a segment lost records in a power failure', 'removing the segments behind a truncated one'],
+  },
+] as const)('zeros at the end of an older preallocated segment are a loss only if records are missing: $policy', async (facts) => {
+  const config = { ...small, preallocate: true, cleanupPolicy: [facts.policy] }
+  const disk = new SimulatedDisk()
+  const { manager } = await openOn(disk, config)
+  const log = await manager.create('t', 0)
+  for (let index = 0; index < 8; index++) await produce(log, numbered(index * 2, 2))
+  expect(log.segments.length).toBeGreaterThan(2)
+  const left = disk.afterKill()
+  const first = await left.open(log.segments[0].log.path, 'write')
+  if (facts.isLost) first.truncateSync(0)
+  first.truncateSync(small.segmentBytes + 100)
+  await first.close()
+  const { events, logger } = listening()
+  const again = await openOn(left, config, { host: hostOn(left, { logger }) })
+  expect(await readAll(again.manager.get('t', 0)!)).toHaveLength(facts.isLost ? 0 : 16)
+  expect(events.map((event) => event.split(' {')[0])).toEqual(facts.events)
+})
