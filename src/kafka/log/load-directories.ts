@@ -128,6 +128,8 @@ async function loadAll(
           highWatermark: directory.highWatermarks.get(name) ?? 0,
         })
         const log = new PartitionLog(context, loaded, config)
+        // After a kill, the page cache may hold records that `flush.messages` does not allow to be served or acknowledged yet.
+        if (log.logEndOffset - log.recoveryPoint >= config.flushMessages) await log.flush()
         const ofKind = isFuture ? futures : logs
         const other = ofKind.get(name)
         ofKind.set(name, other ? await keepOneOf(context, log, other) : log)

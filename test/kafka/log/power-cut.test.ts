@@ -132,3 +132,14 @@ test('with segments in order, a new segment takes records when the previous one 
   expect(operations.slice(operations.lastIndexOf('write 0') + 1, operations.indexOf('write 6'))).toContain('sync 0')
   await manager.close()
 })
+
+test('records that a killed broker wrote but did not flush are flushed before the next one serves them', async () => {
+  const disk = new SimulatedDisk()
+  const killed = await openOn(disk, { ...config, flushMessages: Infinity })
+  await produce(await killed.manager.create('t', 0), numbered(0, 3))
+  disk.dropLocks()
+  const served = textOf(await readAll((await openOn(disk, config)).manager.get('t', 0)!))
+  expect(served).toHaveLength(3)
+  const { manager } = await openOn(disk.afterPowerCut({ seed: 1, keep: 'synced' }), config)
+  expect(textOf(await readAll(await manager.create('t', 0)))).toEqual(served)
+})
