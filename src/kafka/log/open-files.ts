@@ -34,7 +34,7 @@ export class OpenFiles {
       return this.disk.openSync(path, mode)
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
-      if ((code !== 'EMFILE' && code !== 'ENFILE') || this.#open.size === 0) throw error
+      if (code !== 'EMFILE' && code !== 'ENFILE') throw error
       const idle = [...this.#open].filter(({ pinned }) => !pinned).sort((a, b) => a.usedAt - b.usedAt)
       for (const file of idle.slice(0, Math.ceil(idle.length / 2))) file.close()
       return this.disk.openSync(path, mode)
