@@ -78,9 +78,11 @@ export class LogUser {
       const dice = this.#random.below(100)
       if (dice < 80) await this.#append(log)
       else if (dice < 86) await this.#deleteRecords(log)
-      else if (dice < 90) await this.#truncate(log)
-      else if (dice < 92) await this.#startAnew(log)
-      else if (dice < 95) await this.#move(used, log)
+      else if (dice < 92) {
+        // A broker truncates the copy of an interrupted move by its leader epochs, which this run does not have.
+        await logs.dropFuture(topic, 0)
+        await (dice < 90 ? this.#truncate(log) : this.#startAnew(log))
+      } else if (dice < 95) await this.#move(used, log)
       else if (dice < 97) await this.#deleteTopic(logs)
       await used.sleep(this.#random.next() * 2)
     }

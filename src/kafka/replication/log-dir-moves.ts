@@ -111,7 +111,8 @@ export class LogDirMoves {
     const forget = partition.log.onAppend(() => move.wake?.())
     try {
       while (!move.isOver && !partition.failure && !partition.log.failure && !future.failure) {
-        if (logs.replaceByFuture(partition.log, future)) {
+        // The replica may have been truncated, and have grown to the same end again.
+        if (!divergenceOf(partition.log, follower.position) && logs.replaceByFuture(partition.log, future)) {
           partition.movedTo(future)
           return
         }
@@ -180,11 +181,8 @@ export class LogDirMoves {
 }
 
 /** The response that a leader would send to a follower. */
-async function readFrom(
-  log: PartitionLog,
-  { fetchOffset, lastFetchedEpoch }: FetchPosition,
-  maxBytes: number,
-): Promise<{ answer: Fetched; records: Buffer[] }> {
+async function readFrom(log: PartitionLog, position: FetchPosition, maxBytes: number): Promise<{ answer: Fetched; records: Buffer[] }> {
+  const { fetchOffset, lastFetchedEpoch } = position
   const answer: Fetched = {
     errorCode: 0,
     highWatermark: log.highWatermark,
@@ -193,16 +191,19 @@ async function readFrom(
     recordsSize: 0,
   }
   const outOfRange = { answer: { ...answer, errorCode: errors.offsetOutOfRange.code }, records: [] }
-  if (lastFetchedEpoch >= 0) {
-    const { epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
-    if (epoch < 0 || endOffset < 0) return outOfRange
-    if (epoch < lastFetchedEpoch || endOffset < fetchOffset)
-      return { answer: { ...answer, divergingEpoch: { epoch, endOffset } }, records: [] }
-  }
+  const divergingEpoch = divergenceOf(log, position)
+  if (divergingEpoch) return { answer: { ...answer, divergingEpoch }, records: [] }
+  if (lastFetchedEpoch >= 0 && log.endOffsetForEpoch(lastFetchedEpoch).epoch < 0) return outOfRange
   if (fetchOffset < log.logStartOffset || fetchOffset > log.logEndOffset) return outOfRange
   const outcome = await log.read({ offset: fetchOffset, maxBytes, minOneBatch: true, upTo: log.logEndOffset })
   if (isRefused(outcome)) throw new Error((outcome as { message: string }).message)
   return { answer: { ...answer, recordsSize: outcome.size }, records: outcome.slices }
+}
+/** The last epoch that the copy may share with the log and its end there, if the copy has records that the log does not have. */
+function divergenceOf(log: PartitionLog, { fetchOffset, lastFetchedEpoch }: FetchPosition): Fetched['divergingEpoch'] {
+  if (lastFetchedEpoch < 0) return undefined
+  const { epoch, endOffset } = log.endOffsetForEpoch(lastFetchedEpoch)
+  return epoch >= 0 && (epoch < lastFetchedEpoch || endOffset < fetchOffset) ? { epoch, endOffset } : undefined
 }
 function append(future: PartitionLog, records: readonly Buffer[]): Promise<void> {
   return new Promise((done, fail) => {

@@ -8,6 +8,7 @@ import { DeleteTopics } from '../../../src/kafka/protocol/delete-topics.ts'
 import { DescribeLogDirs } from '../../../src/kafka/protocol/describe-log-dirs.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
 import { LeaderAndIsr } from '../../../src/kafka/protocol/leader-and-isr.ts'
+import { produce } from '../log/bench.ts'
 import { Brokers, until } from './brokers.ts'
 
 let brokers: Brokers
@@ -84,6 +85,24 @@ test('a throttled move is shown as a future replica, continues after a restart, 
   await throttle(1, '100000000')
   await until(() => replica(1, 't').log.logDir === to)
   expect(await brokers.values('t')).toHaveLength(30)
+})
+
+test('a copy that has records from before a truncation does not replace the replica, although both end at the same offset', async () => {
+  brokers = await Brokers.start([])
+  for (const id of [1, 2]) await brokers.start(id, twoFolders(id))
+  await brokers.createTopic('t', { replicas: [2, 1] })
+  await brokers.produce('t', 'first')
+  await brokers.stop(2)
+  await until(() => brokers.leaderOf('t') === 1)
+  await brokers.produce('t', 'of the new epoch')
+  expect(replica(1, 't').log.latestEpoch).toBeGreaterThan(0)
+  const to = other(1, 't')
+  const copy = await brokers.broker(1).services.logs.createFuture(replica(1, 't').log, to)
+  for (const value of ['first', 'truncated']) await produce(copy, [{ key: null, value, timestamp: Date.now() }])
+  await until(() => copy.isQuiet && replica(1, 't').log.isQuiet)
+  expect(await move(1, 't', to)).toBe(0)
+  await until(() => replica(1, 't').log.logDir === to)
+  expect(await brokers.values('t')).toEqual(['first', 'of the new epoch'])
 })
 
 test('a topic is deleted while it is copied to other brokers and directories: every copy is deleted, and the name is free', async () => {
