@@ -45,7 +45,8 @@ export async function loadLog(context: LogContext, request: LoadRequest): Promis
   const checkEpochs = (end: SegmentEnd | undefined): void => {
     // Entries below the log start are dropped with the records: DeleteRecords may have removed all records of the segment.
     if (!end?.last || end.last.leaderEpoch < 0 || end.nextOffset <= request.logStartOffset) return
-    if (epochs.at(Math.max(end.last.baseOffset, request.logStartOffset)) === end.last.leaderEpoch) return
+    // The first batch of a follower may begin before its first segment.
+    if (epochs.at(Math.max(end.last.baseOffset, request.logStartOffset, segments[0].baseOffset)) === end.last.leaderEpoch) return
     const [first] = epochs.entries
     // After a crash the log start may be older than the last DeleteRecords. The epochs of the records that are back are in the batches.
     const wasBelowStart =

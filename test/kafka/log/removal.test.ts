@@ -48,6 +48,22 @@ test('a copy that begins in the middle of a batch is complete after a crash', as
   expect(textOf(await readAll(again.manager.get('t', 0)!))).toEqual(['2:k2=value 2', '3:k3=value 3', '4:k4=value 4'])
 })
 
+test('a copy that begins in the middle of a batch causes no warning at later starts', async () => {
+  const disk = new SimulatedDisk()
+  const { events, logger } = listening()
+  const { manager } = await openOn(disk)
+  const log = await manager.create('t', 0)
+  await log.startAt(2)
+  await append(log, encodeBatch(numbered(0, 4), { baseOffset: 0, partitionLeaderEpoch: 3 }), { origin: 'replication' })
+  await manager.close()
+  for (let start = 0; start < 2; start++) {
+    const again = await openOn(disk, {}, { host: hostOn(disk, { logger }) })
+    expect(again.manager.get('t', 0)!.epochOf(2)).toBe(3)
+    await again.manager.close()
+  }
+  expect(events).toEqual([])
+})
+
 test('a clean restart logs no warning when all records were deleted, nor for a preallocated empty segment', async () => {
   const disk = new SimulatedDisk()
   const { manager } = await openOn(disk, { ...small, preallocate: true })
