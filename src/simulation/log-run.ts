@@ -13,11 +13,14 @@ import { World } from './world.ts'
 
 const logDirs = ['/a', '/b']
 const policies: readonly LogConfig['cleanupPolicy'][] = [['delete'], ['delete'], ['compact', 'delete'], ['compact']]
-/** Warnings that are right after a kill: the last appends were not acknowledged. */
+/** Warnings that are right after a kill, which may interrupt appends and undo a DeleteRecords. */
 const afterKill: ReadonlySet<string> = new Set([
   'a segment lost records in a power failure',
   'removing the segments behind a truncated one',
+  'the leader epochs do not match the log; rebuilding them from its batches',
 ])
+/** Right only if the kill has interrupted a truncation of that log. */
+const afterTruncation = 'the log ends before its start offset; starting it empty at that offset'
 /** Number of starts. Between them the broker stops in order or is killed. */
 const lives = 3
 
@@ -27,9 +30,12 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
   let fail!: (violation: unknown) => void
   const failed = new Promise<never>((_, reject) => (fail = reject))
   failed.catch(() => {})
+  let isRecovering = false
   const checkLine = ({ level, event, facts }: LogLine): void => {
     if (level !== 'error' && level !== 'warn') return
-    if (afterKill.has(event)) return
+    if (isRecovering && afterKill.has(event)) return
+    const isAbout = ({ topic }: LogUser): boolean => String(facts?.['directory']).includes(`/${topic}-`)
+    if (event === afterTruncation && users.find(isAbout)?.isTruncating) return
     const error = facts?.['error']
     fail(
       new Violation('an intended deletion causes no warning', `${event} ${error instanceof Error ? error.stack : JSON.stringify(facts)}`),
@@ -82,6 +88,7 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
         configOf: (topic) => configs.get(topic)!,
         settings,
       })
+      isRecovering = false
       logs.onDirectoryFailure((directory, failure) =>
         fail(new Violation('no log directory fails on a disk without faults', `${directory}: ${failure.stack}`)),
       )
@@ -92,7 +99,8 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
       const used: UsedLogs = { logs, sleep: (ms) => host.timers.sleep(ms), isOver: false }
       const atWork = Promise.all(users.map((user) => user.use(used)))
       await world.sleep(faultyMs / lives)
-      if (random.chance(0.5)) {
+      isRecovering = !random.chance(0.5)
+      if (!isRecovering) {
         used.isOver = true
         await atWork
         // The limit counts openings, so it would also refuse a file when all others are closed already.

@@ -25,6 +25,8 @@ interface LogUserFacts {
 
 export class LogUser {
   readonly counts = new Map<string, number>()
+  /** Stays set if the process is killed during a truncation, until the next one has been checked. */
+  isTruncating = false
   readonly #facts: LogUserFacts
   readonly #random: SeededRandom
   /** The acknowledged records that were not truncated since, by offset. */
@@ -32,6 +34,10 @@ export class LogUser {
   /** Base offsets of batches. Leaders never truncate a log within a batch. */
   readonly #batches = new Set<number>()
   #sequence = 0
+  /** The logs of the last start that used the partition. */
+  #used: LogManager | undefined
+  /** The log start of the replica that was last replaced by its copy. A crash may bring that replica back. */
+  #startBeforeMove = 0
 
   constructor(facts: LogUserFacts) {
     this.#facts = facts
@@ -42,10 +48,12 @@ export class LogUser {
     return this.#facts.topic
   }
   async use(used: UsedLogs): Promise<void> {
+    this.#used = used.logs
     await Promise.all([this.#change(used), this.#read(used), this.#read(used)]).catch(this.#facts.violated)
   }
-  /** Checks that every acknowledged record from the log start offset on is in the log. */
+  /** Checks that every acknowledged record from the log start offset of the previous process on is in the log. */
   async check(logs: LogManager): Promise<void> {
+    this.isTruncating = false
     const log = logs.get(this.#facts.topic, 0)
     if (!log) return
     log.setHighWatermark(log.logEndOffset)
@@ -56,8 +64,10 @@ export class LogUser {
       offset = next
     }
     if (this.#facts.isCompacted) return
+    const start = Math.max(this.#used?.get(this.#facts.topic, 0)?.logStartOffset ?? 0, this.#startBeforeMove)
+    for (const offset of this.#written.keys()) if (offset < start) this.#written.delete(offset)
     for (const [offset, value] of this.#written)
-      if (offset >= log.logStartOffset && found.get(offset) !== value)
+      if (found.get(offset) !== value)
         this.#facts.violated(
           new Violation(
             'acknowledged records are in the log',
@@ -124,13 +134,18 @@ export class LogUser {
     const to = places[this.#random.below(places.length + 1)] ?? log.logEndOffset
     this.#count('truncations', to)
     this.#forget(to)
-    await log.truncateTo(to)
+    await this.#truncating(log.truncateTo(to))
   }
   async #startAnew(log: PartitionLog): Promise<void> {
     const at = log.logEndOffset + this.#random.below(3)
     this.#count('new beginnings', at)
     this.#forget(0)
-    await log.startAt(at)
+    await this.#truncating(log.startAt(at))
+  }
+  async #truncating(truncation: Promise<void>): Promise<void> {
+    this.isTruncating = true
+    await truncation
+    this.isTruncating = false
   }
   async #deleteTopic(logs: LogManager): Promise<void> {
     this.#count('deletions of topics', 0)
@@ -138,6 +153,7 @@ export class LogUser {
     await logs.delete(this.#facts.topic, 0)
   }
   #forget(from: number): void {
+    this.#startBeforeMove = Math.min(this.#startBeforeMove, from)
     for (const offsets of [this.#written, this.#batches]) for (const offset of offsets.keys()) if (offset >= from) offsets.delete(offset)
   }
   /** Copies the replica into another log directory, and replaces it by the copy. Retention continues in both. */
@@ -148,7 +164,7 @@ export class LogUser {
       logDirs.find((path) => path !== log.logDir)!,
     )
     for (let tries = 0; tries < 200; tries++) {
-      if (future.logEndOffset < log.logStartOffset) await future.startAt(log.logStartOffset)
+      if (future.logEndOffset < log.logStartOffset) await this.#truncating(future.startAt(log.logStartOffset))
       const read = await log.read({ offset: future.logEndOffset, maxBytes: 1_000, minOneBatch: true, upTo: log.highWatermark })
       if (isRefused(read)) continue
       const bytes = Buffer.concat(read.slices)
@@ -158,7 +174,10 @@ export class LogUser {
             void future.append(bytes, { leaderEpoch: 0, origin: 'replication' }, (failure) => (failure ? failed(failure) : written())),
         )
       future.setHighWatermark(log.highWatermark)
-      if (logs.replaceByFuture(log, future)) return this.#count('moves', future.logEndOffset)
+      if (logs.replaceByFuture(log, future)) {
+        this.#startBeforeMove = log.logStartOffset
+        return this.#count('moves', future.logEndOffset)
+      }
       await sleep(0.1)
     }
     await logs.dropFuture(topic, 0)
