@@ -69,7 +69,8 @@ test('offsets of a group move with the transaction', async () => {
   await producer.begin()
   await producer.sendOffsets({ groupId: 'readers' }, [{ ...at, offset: 6 }])
   await producer.commit()
-  expect(await committedOffsets(client, 'readers', [at])).toEqual(new Map([['read-0', 6]]))
+  // The commit is answered before its marker is written, and the offsets show only then.
+  await expect.poll(() => committedOffsets(client, 'readers', [at]), { timeout: 10_000 }).toEqual(new Map([['read-0', 6]]))
 })
 
 test('a new producer with the same transactional id fences the old one and aborts its transaction', async () => {
