@@ -99,8 +99,9 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
       const used: UsedLogs = { logs, sleep: (ms) => host.timers.sleep(ms), isOver: false }
       const atWork = Promise.all(users.map((user) => user.use(used)))
       await world.sleep(faultyMs / lives)
-      isRecovering = !random.chance(0.5)
-      if (!isRecovering) {
+      const stopsInOrder = random.chance(0.5)
+      isRecovering = !stopsInOrder
+      if (stopsInOrder) {
         used.isOver = true
         await atWork
         // The limit counts openings, so it would also refuse a file when all others are closed already.

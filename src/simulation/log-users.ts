@@ -25,7 +25,7 @@ interface LogUserFacts {
 
 export class LogUser {
   readonly counts = new Map<string, number>()
-  /** Stays set if the process is killed during a truncation, until the next one has been checked. */
+  /** Stays set if the process is killed during a truncation, until `check` runs after the restart. */
   isTruncating = false
   readonly #facts: LogUserFacts
   readonly #random: SeededRandom

@@ -1,4 +1,4 @@
-/** Checkpoints are written once a minute. After a crash, an entry that no longer fits its log must not cost records. */
+/** A checkpoint may be older than the deletion or truncation of a log. After a crash, its offsets must not apply to the new records. */
 import { expect, test } from 'vitest'
 import type { LogManager } from '../../../src/kafka/log/log-manager.ts'
 import type { PartitionLog } from '../../../src/kafka/log/partition-log.ts'
@@ -35,7 +35,7 @@ test('the entries of a deleted topic do not apply to a new topic with its name',
   await expectWholeAfterKill(disk, log)
 })
 
-test('nor do entries that were still being written when the topic was deleted', async () => {
+test('entries that were still being written when a topic was deleted do not apply to a new topic with its name', async () => {
   const { disk, manager } = await shortenedLog()
   const replaceFile = disk.replaceFile.bind(disk)
   const slowDevice = new Promise((done) => setTimeout(done, 20))
