@@ -48,6 +48,8 @@ export interface DiskFile {
   /** Reads up to `into.length` bytes, fewer only at the end of the file. Returns the number of bytes read. */
   read(into: Uint8Array, position: number): Promise<number>
   readSync(into: Uint8Array, position: number): number
+  /** Whether these bytes can be sent as a `FileRange` without waiting for the disk. False where that is not known. */
+  isCached?(position: number, size: number): boolean
   /** Writes all pieces, one after the other, from `position`. */
   write(pieces: readonly Uint8Array[], position: number): Promise<void>
   writeSync(pieces: readonly Uint8Array[], position: number): void
@@ -60,6 +62,16 @@ export interface DiskFile {
   close(): Promise<void>
   closeSync(): void
 }
+
+/** Bytes of a file that a connection sends without a copy in this process. They must not change while the other side receives them. */
+export interface FileRange {
+  readonly position: number
+  readonly length: number
+  /** The file, for use in this turn of the event loop. Throws if it no longer has these bytes. */
+  file(): DiskFile
+}
+/** Ends a connection in the middle of a message, because the rest of a `FileRange` cannot be read. */
+export class UnsentRangeError extends Error {}
 
 export interface Lock {
   release(): Promise<void>
@@ -125,6 +137,8 @@ export interface Connection {
    * when the pieces may be overwritten: the kernel has copied them, or the connection has ended.
    */
   write(pieces: readonly Uint8Array[], sent?: () => void): boolean
+  /** The same with ranges of files among the pieces. Undefined with TLS, and on a host that cannot send them. */
+  readonly writeWithRanges?: (pieces: readonly (Uint8Array | FileRange)[], sent?: () => void) => boolean
   pause(): void
   resume(): void
   /** Sends everything written so far, then closes. */

@@ -1,6 +1,7 @@
 /** An open file on Node. */
 import * as fs from 'node:fs'
 import type { DiskFile } from './host.ts'
+import { systemCalls } from './system-calls.ts'
 
 export class NodeFile implements DiskFile {
   readonly path: string
@@ -36,6 +37,13 @@ export class NodeFile implements DiskFile {
       read += size
     }
     return read
+  }
+  isCached(position: number, size: number): boolean {
+    return systemCalls()?.isCached(this.#open(), position, size) ?? false
+  }
+  /** Passes bytes to the socket with this descriptor. Returns how many it has taken; 0 if it is full, and after an error. */
+  sendTo(socket: number, position: number, size: number): number {
+    return systemCalls()?.sendFile(socket, this.#open(), position, size) ?? 0
   }
   write(pieces: readonly Uint8Array[], position: number): Promise<void> {
     return new Promise((done, failed) => {

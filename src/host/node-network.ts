@@ -4,11 +4,13 @@ import { writeSync } from 'node:fs'
 import { createServer, Socket, type Server } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
-import type { Connection, ListenerSocket, Network } from './host.ts'
+import type { Connection, FileRange, ListenerSocket, Network } from './host.ts'
+import { RangeWrites } from './node-range-writes.ts'
 import { connectSecurely, secureServer, undecidedServer } from './node-tls.ts'
 import { TlsWrites } from './node-tls-writes.ts'
 import { clock, timers } from './node-time.ts'
 import { Polling } from './polling.ts'
+import { systemCalls } from './system-calls.ts'
 
 /** The owner's handler and buffers for reads without a copy. */
 interface DirectReads {
@@ -56,34 +58,44 @@ function readingDirectly(socket: Socket, reads: DirectReads): DirectReads | unde
 const firstRoomSize = 1024
 /** Measured: up to this size, copying the pieces into one buffer costs less than writing them one by one. */
 const joinedMax = 16 * 1024
+const isLarge = ({ length }: { readonly length: number }): boolean => length >= 256 * 1024
+const descriptorOf = (socket: Socket): number => (socket as unknown as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
+
 class NodeConnection implements Connection {
   readonly remoteAddress: string
   readonly remotePort: number
   readonly localAddress: string
   readonly localPort: number
+  readonly writeWithRanges: Connection['writeWithRanges']
   readonly #socket: Socket
   readonly #reads: DirectReads | undefined
   readonly #tlsWrites: TlsWrites | undefined
+  /** Set by the first write with a range. */
+  #rangeWrites: RangeWrites | undefined
+  #drained: (() => void) | undefined
+  #isPacedInVain: boolean
   readonly #polling: Polling | undefined
   /** −1 with TLS and on Windows. Valid only while the socket is writable: its number is given to another file after the close. */
   readonly #descriptor: number = -1
   constructor(socket: Socket, reads?: DirectReads, polling?: Polling) {
     this.#socket = socket
     if (socket instanceof TLSSocket) this.#tlsWrites = new TlsWrites(socket)
-    else this.#descriptor = (socket as unknown as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
+    else this.#descriptor = descriptorOf(socket)
+    if (this.#descriptor >= 0) this.writeWithRanges = (pieces, sent) => this.#writeWithRanges(pieces, sent)
     this.#polling = polling
     this.#reads = reads
     this.remoteAddress = plainAddress(socket.remoteAddress ?? '')
     this.remotePort = socket.remotePort ?? 0
     this.localAddress = plainAddress(socket.localAddress ?? '')
     this.localPort = socket.localPort ?? 0
+    this.#isPacedInVain = this.remoteAddress === this.localAddress
     socket.setNoDelay(true)
   }
   get certificate(): Buffer | undefined {
     return this.#socket instanceof TLSSocket ? this.#socket.getPeerCertificate()?.raw : undefined
   }
   get bufferedSize(): number {
-    return this.#tlsWrites?.bufferedSize ?? this.#socket.writableLength
+    return this.#tlsWrites?.bufferedSize ?? this.#socket.writableLength + (this.#rangeWrites?.waitingSize ?? 0)
   }
   onData(take: (chunk: Buffer) => void, room?: () => Uint8Array): void {
     const handler = (chunk: Buffer): void => {
@@ -111,8 +123,9 @@ class NodeConnection implements Connection {
     else socket.once('close', closed)
   }
   onDrain(handler: () => void): void {
-    if (this.#tlsWrites) this.#tlsWrites.onDrain(handler)
-    else this.#socket.on('drain', handler)
+    if (this.#tlsWrites) return this.#tlsWrites.onDrain(handler)
+    this.#drained = handler
+    this.#socket.on('drain', () => this.#rangeWrites?.isBusy || handler())
   }
   write(pieces: readonly Uint8Array[], sent?: () => void): boolean {
     const socket = this.#socket
@@ -120,9 +133,23 @@ class NodeConnection implements Connection {
       sent?.()
       return true
     }
+    if (this.#rangeWrites?.isBusy) return this.#rangeWrites.write(pieces, sent)
+    this.#stopPacing(pieces)
     const room = this.#tlsWrites ? this.#tlsWrites.write(pieces, sent) : this.#writePlain(pieces, sent)
     if (room) this.#polling?.responded(this)
     return room
+  }
+  #writeWithRanges(pieces: readonly (Uint8Array | FileRange)[], sent: (() => void) | undefined): boolean {
+    if (this.#socket.destroyed) return this.write([], sent)
+    this.#stopPacing(pieces)
+    this.#rangeWrites ??= new RangeWrites(this.#socket, this.#descriptor, () => this.#drained?.())
+    return this.#rangeWrites.write(pieces, sent)
+  }
+  /** At the first large write, because the library for that takes time and memory. The socket must be open. */
+  #stopPacing(pieces: readonly { readonly length: number }[]): void {
+    if (!this.#isPacedInVain || !pieces.some(isLarge)) return
+    this.#isPacedInVain = false
+    systemCalls()?.stopPacing(descriptorOf(this.#socket))
   }
   #writePlain(pieces: readonly Uint8Array[], sent: (() => void) | undefined): boolean {
     const socket = this.#socket
@@ -158,6 +185,7 @@ class NodeConnection implements Connection {
   }
   end(): void {
     if (this.#tlsWrites) this.#tlsWrites.end()
+    else if (this.#rangeWrites?.isBusy) this.#rangeWrites.end()
     else this.#socket.end()
   }
   destroy(): void {

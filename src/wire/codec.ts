@@ -4,7 +4,7 @@
  */
 import { Reader } from './reader.ts'
 import { defaultOf, type AnyField, type Decoded, type Encodable, type Fields, type Scalar } from './schema.ts'
-import { isShortAscii, Writer } from './writer.ts'
+import { isShortAscii, Writer, type BytesInFile } from './writer.ts'
 
 /** How lengths and nulls are written. */
 export type Dialect = 'classic' | 'compact' | 'jute'
@@ -45,12 +45,14 @@ const runtime = {
     runtime.writeLength(w, dialect, false, value.length)
     w.raw(value)
   },
-  writeRecords(w: Writer, dialect: Dialect, value: Uint8Array | readonly Uint8Array[]): void {
+  writeRecords(w: Writer, dialect: Dialect, value: Uint8Array | readonly (Uint8Array | BytesInFile)[]): void {
     if (value instanceof Uint8Array) return runtime.writeBytes(w, dialect, value)
     let size = 0
     for (const piece of value) size += piece.length
     runtime.writeLength(w, dialect, false, size)
-    for (const piece of value) w.raw(piece)
+    for (const piece of value)
+      if (piece instanceof Uint8Array) w.raw(piece)
+      else w.range(piece)
   },
   missing(name: string): never {
     throw new TypeError(`'${name}' is null or missing, and this version has no null for it`)

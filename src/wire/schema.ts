@@ -1,4 +1,5 @@
 /** The schema language: one object describes a message in all its versions. Fields that a version does not have get their default. */
+import type { BytesInFile } from './writer.ts'
 
 export type Scalar =
   | 'int8'
@@ -111,7 +112,7 @@ export const bytes = scalar<Buffer, Uint8Array>('bytes')
 /** Bytes that are read as a window on the frame. */
 export const view = scalar<Buffer, Uint8Array>('view')
 /** Record batches: read as a window on the frame, written in one or several pieces without a copy. */
-export const records = scalar<Buffer, Uint8Array | readonly Uint8Array[]>('records')
+export const records = scalar<Buffer, Uint8Array | readonly (Uint8Array | BytesInFile)[]>('records')
 export const uuidZero = 'AAAAAAAAAAAAAAAAAAAAAA'
 
 // oxlint-disable-next-line no-explicit-any -- infers the element's own types

@@ -17,11 +17,18 @@ export function isShortAscii(text: string): boolean {
   return true
 }
 
+/** Bytes that stay in their file. A writer counts them and passes the object on. */
+export interface BytesInFile {
+  readonly position: number
+  readonly length: number
+}
+
 export class Writer {
   #buffer: Buffer
   #position = 0
   /** The finished pieces before the current buffer. */
-  #pieces: Uint8Array[] = []
+  #pieces: (Uint8Array | BytesInFile)[] = []
+  #hasRanges = false
   #piecesSize = 0
   #start = 0
 
@@ -182,6 +189,13 @@ export class Writer {
     this.#pieces.push(value)
     this.#piecesSize += value.length
   }
+  /** Only `finishFrameWithRanges` can finish such a message. */
+  range(range: BytesInFile): void {
+    this.#cut()
+    this.#pieces.push(range)
+    this.#piecesSize += range.length
+    this.#hasRanges = true
+  }
   #cut(): void {
     if (this.#position === this.#start) return
     this.#pieces.push(this.#buffer.subarray(this.#start, this.#position))
@@ -212,7 +226,7 @@ export class Writer {
       let index = this.#pieces.length
       do from -= this.#pieces[--index].length
       while (at < from)
-      buffer = this.#pieces[index]
+      buffer = this.#pieces[index] as Uint8Array
       position = at - from
     }
     buffer[position] = value >> 24
@@ -222,6 +236,11 @@ export class Writer {
   }
   /** Returns everything written, in order. The writer can be used again. */
   finish(): Uint8Array[] {
+    if (this.#hasRanges) throw new TypeError('this message has ranges of files, which only a connection can send')
+    return this.#finish() as Uint8Array[]
+  }
+  #finish(): (Uint8Array | BytesInFile)[] {
+    this.#hasRanges = false
     this.#cut()
     const pieces = this.#pieces
     this.#pieces = []
@@ -234,6 +253,10 @@ export class Writer {
     const pieces = this.finish()
     writeInt32(pieces[0], 0, size - 4)
     return pieces
+  }
+  finishFrameWithRanges(): (Uint8Array | BytesInFile)[] {
+    this.patchInt32(0, this.size - 4)
+    return this.#finish()
   }
   /** Returns everything written as one window on this writer's memory, which it does not overwrite. The writer can be used again. */
   take(): Buffer {

@@ -1,11 +1,11 @@
 /** One client's connection: reads requests and sends their responses in the same order. Many requests may be in progress. */
 import { MalformedError } from '../../wire/reader.ts'
-import type { Connection, Host, Timer } from '../../host/host.ts'
+import { UnsentRangeError, type Connection, type Host, type Timer } from '../../host/host.ts'
 import { Waiters } from '../replication/waiters.ts'
 import { Authentication } from '../security/authentication.ts'
 import type { BrokerLogins } from '../security/broker-logins.ts'
 import { closeConnection, noAnswer, type ConnectionFacts } from './handler.ts'
-import type { Begun, Dispatcher } from './dispatch.ts'
+import type { Begun, Dispatcher, ResponsePieces } from './dispatch.ts'
 import { FrameCutter, FrameRefusedError, type FrameMemory } from './frames.ts'
 
 /** Requests of one connection that may be in progress or waiting. Further ones stay in the socket. */
@@ -23,7 +23,7 @@ interface Slot {
   begun: Begun | undefined
   /** The response that leaves together with this one, before it. */
   before: Slot | undefined
-  answer: Uint8Array[] | undefined
+  answer: ResponsePieces | undefined
   /** Called when the response has left the socket. */
   sent: readonly (() => void)[]
 }
@@ -51,7 +51,7 @@ export class ClientConnection {
   readonly #facts: ConnectionFacts
   /** Monotonic ms. */
   readonly #acceptedAt: number
-  #outgoing: Uint8Array[] = []
+  #outgoing: ResponsePieces = []
   /** The last request whose response is in `#outgoing`. It leads to the others. */
   #answered: Slot | undefined
   /** When the first of them was received, monotonic ms. */
@@ -97,6 +97,7 @@ export class ClientConnection {
       remoteAddress: socket.remoteAddress,
       localAddress: socket.localAddress,
       localPort: socket.localPort,
+      sendsRanges: socket.writeWithRanges !== undefined,
       onClosed: (then) => {
         if (this.#closed) then()
         else this.#closeHandlers.add(then)
@@ -118,7 +119,7 @@ export class ClientConnection {
       this.#sentAll()
       this.#work()
     })
-    socket.onClose(() => this.#gone())
+    socket.onClose((error) => (error instanceof UnsentRangeError ? this.#refuse(error) : this.#gone()))
   }
 
   get remoteAddress(): string {
@@ -247,7 +248,7 @@ export class ClientConnection {
     slot.sent = begun.sent
   }
 
-  #settle(slot: Slot, answer: Uint8Array[] | typeof noAnswer | typeof closeConnection): void {
+  #settle(slot: Slot, answer: ResponsePieces | typeof noAnswer | typeof closeConnection): void {
     if (this.#closed) return
     if (answer === closeConnection) {
       this.#socket.destroy()
@@ -285,14 +286,8 @@ export class ClientConnection {
     this.#outgoing = []
     if (sent.length > 0) this.#sent = []
     this.activeAt = this.#options.host.clock.monotonic()
-    const room = this.#socket.write(
-      pieces,
-      sent.length === 0
-        ? undefined
-        : () => {
-            for (const then of sent) then()
-          },
-    )
+    const whenSent = sent.length === 0 ? undefined : () => sent.forEach((then) => then())
+    const room = pieces.every(isBytes) ? this.#socket.write(pieces, whenSent) : this.#socket.writeWithRanges!(pieces, whenSent)
     this.#flushed(room)
     if (!room) this.#draining = true
     if (this.#ending && this.#slots.length === 0) this.#socket.end()
@@ -328,6 +323,8 @@ export class ClientConnection {
     this.#options.closed(this)
   }
 }
+
+const isBytes = (piece: ResponsePieces[number]): piece is Uint8Array => piece instanceof Uint8Array
 
 function took(last: Slot, flushedAt: number, sentAt: number): void {
   for (let slot: Slot | undefined = last; slot; slot = slot.before) {

@@ -1,4 +1,5 @@
 /** Decodes a request, runs its handler and encodes the response. APIs without a handler are not served. */
+import type { FileRange } from '../../host/host.ts'
 import { KnownTexts } from '../../wire/known-texts.ts'
 import { MalformedError, Reader } from '../../wire/reader.ts'
 import { Writer } from '../../wire/writer.ts'
@@ -15,7 +16,8 @@ import { refusalFor, type Right } from './rights.ts'
 import type { BrokerServices } from './services.ts'
 import type { RequestTimes } from './slow-requests.ts'
 
-type Outcome = Uint8Array[] | typeof noAnswer | typeof closeConnection
+export type ResponsePieces = (Uint8Array | FileRange)[]
+type Outcome = ResponsePieces | typeof noAnswer | typeof closeConnection
 export interface Begun {
   readonly answer: Outcome | Promise<Outcome>
   readonly inPlace: boolean
@@ -152,6 +154,9 @@ class BegunRequest implements RequestContext, Begun {
   }
   get localPort(): number {
     return this.#connection.localPort
+  }
+  get sendsRanges(): boolean {
+    return this.#connection.sendsRanges
   }
   get connectionId(): string {
     return this.#connection.connectionId
@@ -356,7 +361,7 @@ export class Dispatcher {
       return closeConnection
     }
   }
-  #encode(handler: Handler, context: BegunRequest, response: Encodable<Fields>): Uint8Array[] {
+  #encode(handler: Handler, context: BegunRequest, response: Encodable<Fields>): ResponsePieces {
     context.countTime()
     const { throttleMs } = context
     const writer = new Writer(responseSizeHint)
@@ -364,7 +369,7 @@ export class Dispatcher {
     writer.int32(context.correlationId)
     if (context.version >= handler.api.flexible && handler.api.key !== apiVersionsKey) writer.uvarint(0)
     handler.api.response.codec(context.version).write(writer, throttleMs > 0 ? { ...response, throttleTimeMs: throttleMs } : response)
-    return writer.finishFrame()
+    return writer.finishFrameWithRanges() as ResponsePieces
   }
 }
 

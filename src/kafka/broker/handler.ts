@@ -42,6 +42,8 @@ export interface RequestContext {
   /** The address and port of this side of the connection. */
   readonly localAddress: string
   readonly localPort: number
+  /** Whether the records of the response may be ranges of files. */
+  readonly sendsRanges: boolean
   /** Unique among the connections of this broker. */
   readonly connectionId: string
   /** Calls `then` when the connection is closed, or at once if it already is. Returns a function that removes the callback. */
@@ -62,7 +64,7 @@ export interface RequestContext {
 /** The part of a request's context that its connection provides. */
 export type ConnectionFacts = Pick<
   RequestContext,
-  'listener' | 'authentication' | 'principal' | 'remoteAddress' | 'localAddress' | 'localPort' | 'connectionId' | 'onClosed'
+  'listener' | 'authentication' | 'principal' | 'remoteAddress' | 'localAddress' | 'localPort' | 'sendsRanges' | 'connectionId' | 'onClosed'
 >
 
 /** The request has no response (Produce with acks=0). */

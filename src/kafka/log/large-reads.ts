@@ -50,12 +50,15 @@ export class LargeReads {
     const buffer = this.#pool.take(size)
     return fill(buffer, segment, position).then((count) => buffer.subarray(0, count))
   }
+  isReadAhead(segment: Segment, position: number): boolean {
+    return this.#indexOf(segment, position) >= 0
+  }
   reuse(bytes: Buffer): void {
     this.#pool.reuse(bytes)
   }
   /** Begins a read that is likely to be requested next, if there is memory for it. The bytes must be written. */
   readAhead(segment: Segment, position: number, size: number): void {
-    if (this.#indexOf(segment, position) >= 0) return
+    if (this.isReadAhead(segment, position)) return
     const now = this.#clock.monotonic()
     while (this.#aheadBytes + size > this.#aheadBytesMax) {
       if (this.#ahead.length === 0 || now - this.#ahead[0].begunAt < unusedMsMax) return

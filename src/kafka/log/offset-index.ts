@@ -31,6 +31,15 @@ export class OffsetIndex extends IndexFile {
     const { buffer, at } = this.entry(index)
     return int32At(buffer, at + 4)
   }
+  /** The last entry whose append is known to end at or before the position `to`, and below the offset `below`. */
+  lastWithin({ to, below }: { to: number; below: number }): { offset: number; position: number } | undefined {
+    const relative = below - this.baseOffset
+    // An append ends before the next entry's position.
+    const index = this.searchLast((buffer, at) => int32At(buffer, at) < relative && int32At(buffer, at + 4) <= to) - 1
+    if (index < 0) return undefined
+    const { buffer, at } = this.entry(index)
+    return { offset: this.baseOffset + int32At(buffer, at), position: int32At(buffer, at + 4) }
+  }
   /** Drops entries at or after `offset`. */
   truncateTo(offset: number): void {
     const relative = offset - this.baseOffset

@@ -1,7 +1,9 @@
 /** Reads whole batches from a log's segments: finds the segment and the position, and removes batches that must not be visible yet. */
+import type { FileRange } from '../../host/host.ts'
 import { int32At, int64At, lengthEnd } from '../records/batch.ts'
 import type { Refused } from './append.ts'
 import type { LargeReads } from './large-reads.ts'
+import { rangeOf, rangeSizeMin } from './range-reads.ts'
 import type { Segment } from './segment.ts'
 
 /** Reads up to this size from the newest segment are synchronous, because the page cache has the bytes. */
@@ -20,11 +22,15 @@ export interface ReadRequest {
   cutsFirstBatch?: boolean
   /** Batches that begin at or after this offset are left out. */
   upTo: number
+  /** Batches below this offset may be returned as a `range`. A truncation would change them while they are sent: they must be committed. */
+  rangesBelow?: number
 }
 /** Whole batches in order, or a piece of one if requested. The first may begin before the requested offset. */
 export interface ReadResult {
   errorCode: 0
   slices: Buffer[]
+  /** The batches in their file, in place of `slices`. */
+  range?: FileRange
   size: number
   /** The offset after the last whole batch; −1 without one. */
   nextOffset: number
@@ -51,7 +57,7 @@ export function segmentIndexFor(segments: readonly Segment[], offset: number): n
  * `CorruptFileError`.
  */
 export function readSegments(segments: readonly Segment[], request: ReadRequest, reads: LargeReads): ReadResult | Promise<ReadResult> {
-  const { offset, maxBytes, minOneBatch, cutsFirstBatch = false } = request
+  const { offset, maxBytes, minOneBatch, cutsFirstBatch = false, rangesBelow = 0, upTo } = request
   for (let index = segmentIndexFor(segments, offset); index < segments.length; index++) {
     const segment = segments[index]
     const found = segment.locate(offset)
@@ -65,6 +71,16 @@ export function readSegments(segments: readonly Segment[], request: ReadRequest,
       const bytes = Buffer.allocUnsafe(size)
       const filled = segment.log.file.readSync(bytes, found.position)
       return asRead(segment, bytes.subarray(0, filled), found.position, request)
+    }
+    // A reader that has had to wait for the disk keeps its reads in advance.
+    if (size >= rangeSizeMin && offset < rangesBelow && !reads.isReadAhead(segment, found.position)) {
+      const inFile = rangeOf(segment, {
+        from: found.position,
+        firstSize: found.size,
+        to: found.position + size,
+        below: Math.min(rangesBelow, upTo),
+      })
+      if (inFile) return { errorCode: 0, slices: [], size: inFile.range.length, ...inFile }
     }
     return readLarge(segment, found.position, size, request, reads)
   }

@@ -37,6 +37,8 @@ export class SegmentRemoval {
     for (const segment of gone) {
       const earlier = this.#owners.get(segment.baseOffset)
       this.#owners.set(segment.baseOffset, { segment })
+      // A range of the earlier segment would be sent from this one's file, if its own had to be opened again.
+      if (earlier) earlier.segment.generation++
       if (earlier?.deletion) await earlier.deletion
       await segment.retire()
       const snapshot = snapshots ? await this.#snapshots.retire(this.#log.directory, segment.baseOffset) : undefined

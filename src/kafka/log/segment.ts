@@ -13,7 +13,9 @@ import { TransactionIndex } from './transaction-index.ts'
 /** Bytes that are needed to see where a batch ends and which format it has. */
 const scanHead = 27
 /** Bytes that are read at a time to find a batch between two index entries. */
-const scanWindow = 8192
+const scanSize = 8192
+/** Used only within one synchronous scan. */
+const window = Buffer.allocUnsafeSlow(scanSize)
 export const offsetRangeMax = 0x7fff_ffff
 
 export interface SegmentEnd {
@@ -49,7 +51,7 @@ export class Segment {
   isPreallocated = false
   /** The indexes have their full length, for appends. */
   isPrepared = false
-  /** Rises when the file is truncated or closed. What was read in advance before that is of no use. */
+  /** Rises when the file is truncated, closed or replaced. Earlier reads in advance and ranges are then of no use. */
   generation = 0
   /** Reading from the beginning has failed once and is not repeated. */
   #isDamaged = false
@@ -220,7 +222,6 @@ export class Segment {
   }
   #scan(offset: number, from: number): { position: number; size: number } | undefined {
     let position = from
-    let window = Buffer.allocUnsafe(scanWindow)
     let start = position
     let filled = 0
     while (position < this.writtenSize) {

@@ -1,5 +1,5 @@
 /** Reads the partitions of one Fetch: finds out what may be read, waits for enough records and throttles followers that are out of sync. */
-import type { Clock, Timers } from '../../host/host.ts'
+import type { Clock, FileRange, Timers } from '../../host/host.ts'
 import type { Refused } from '../log/append.ts'
 import type { PartitionLog, ReadOutcome } from '../log/partition-log.ts'
 import { errors } from '../protocol/errors.ts'
@@ -25,7 +25,7 @@ export interface PartitionRead<T extends ReadTarget = ReadTarget> {
   readonly logStartOffset: number
   /** The end of what the client could read. */
   readonly readableTo: number
-  records: Uint8Array | readonly Uint8Array[]
+  records: Uint8Array | readonly (Uint8Array | FileRange)[]
   /** Bytes read from the log, before a conversion. */
   recordsSize: number
   abortedTransactions: { producerId: number; firstOffset: number }[]
@@ -52,6 +52,8 @@ interface ReadOptions<T extends ReadTarget> {
   /** Consumers may read from followers. */
   readonly followersServe: boolean
   readonly acceptsZstd: boolean
+  /** The connection can send records from their files. */
+  readonly acceptsRanges: boolean
   /** The partition of a target, or an error code. */
   find(target: T): Partition | number
   /** A replica that is nearer to the consumer. */
@@ -191,7 +193,7 @@ export class PartitionReads<T extends ReadTarget> {
   }
 
   #read(target: T, maxBytes: number, minOneBatch: boolean): PartitionRead<T> | Promise<PartitionRead<T>> {
-    const { replicaId, wholeFirstBatch, acceptsZstd } = this.#options
+    const { replicaId, wholeFirstBatch, acceptsZstd, acceptsRanges, convert } = this.#options
     const asReplica = this.#asReplica
     const partition = this.#options.find(target)
     if (typeof partition === 'number') return failed(target, partition)
@@ -240,7 +242,14 @@ export class PartitionReads<T extends ReadTarget> {
       read.isThrottled = true
       return read
     }
-    const reading = log.read({ offset: fetchOffset, maxBytes, minOneBatch, cutsFirstBatch: !wholeFirstBatch, upTo: readableTo })
+    const reading = log.read({
+      offset: fetchOffset,
+      maxBytes,
+      minOneBatch,
+      cutsFirstBatch: !wholeFirstBatch,
+      upTo: readableTo,
+      rangesBelow: acceptsRanges && !convert ? highWatermark : 0,
+    })
     return reading instanceof Promise
       ? reading.then((outcome) => this.#withRecords(read, log, outcome))
       : this.#withRecords(read, log, reading)
@@ -249,7 +258,7 @@ export class PartitionReads<T extends ReadTarget> {
     const { readCommitted, convert } = this.#options
     const { target } = read
     if (isRefused(outcome)) return failed(target, outcome.errorCode)
-    read.records = outcome.slices
+    read.records = outcome.range ? [outcome.range] : outcome.slices
     read.done = outcome.done
     read.recordsSize = outcome.size
     if (readCommitted && outcome.size > 0) read.abortedTransactions = log.abortedTransactions(target.fetchOffset, outcome.nextOffset)

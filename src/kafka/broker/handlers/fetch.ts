@@ -75,6 +75,7 @@ export const fetch = handler({
         wholeFirstBatch: version >= wholeBatchVersionMin,
         followersServe: version >= rackVersionMin,
         acceptsZstd: version >= zstdVersionMin,
+        acceptsRanges: context.sendsRanges,
         find: (target) => partitionOf(target, isFollower, context),
         preferredReplica: (partition, offset) => preferredReplica(partition, offset, request.rackId, context),
         convert: version < batchVersionMin ? (records, fetchOffset) => converted(records, fetchOffset, version) : undefined,
