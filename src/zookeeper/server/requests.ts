@@ -49,6 +49,8 @@ class Queued implements WhenApplied {
   readonly read: Read | undefined
   /** The body of a read. Undefined for a write, so that the queue does not keep its bytes in memory. */
   readonly reader: Reader | undefined
+  /** The client's next request that waits. */
+  next: Queued | undefined
   readonly #requests: Requests
 
   constructor(requests: Requests, request: { xid: number; type: number; size: number; receivedAt: number; read?: Read; reader?: Reader }) {
@@ -71,8 +73,9 @@ const noBody = Buffer.alloc(0)
 export class Requests {
   readonly #owner: ConnectionOwner<never>
   readonly #client: RequestingClient
-  #queue: Queued[] = []
-  #queueAt = 0
+  #first: Queued | undefined
+  #last: Queued | undefined
+  #outstanding = 0
   /** The login in progress. */
   #login: DigestMd5Server | undefined
 
@@ -82,7 +85,7 @@ export class Requests {
   }
 
   get outstanding(): number {
-    return this.#queue.length - this.#queueAt
+    return this.#outstanding
   }
 
   /** Whether the client has to authenticate before its next request. */
@@ -150,7 +153,7 @@ export class Requests {
   }
   /** Answers a read at once, or after the unfinished writes before it. */
   #read(xid: number, type: number, size: number, read: Read, reader: Reader, now: number): void {
-    if (this.#queueAt === this.#queue.length) this.#answerRead(xid, type, read, reader, now, now)
+    if (!this.#first) this.#answerRead(xid, type, read, reader, now, now)
     else this.#enqueue(new Queued(this, { xid, type, size, receivedAt: now, read, reader }))
   }
   /** Answers with an error code, in the order of the requests. */
@@ -177,25 +180,29 @@ export class Requests {
   }
   #enqueue(queued: Queued): void {
     const { load } = this.#owner
-    this.#queue.push(queued)
+    if (this.#last) this.#last.next = queued
+    else this.#first = queued
+    this.#last = queued
+    this.#outstanding++
     load.requests++
     load.bytes += queued.size
     if (this.#owner.isOverloaded) this.#client.throttle()
   }
   #dequeue(): Queued {
     const { load } = this.#owner
-    const queued = this.#queue[this.#queueAt++]
+    const queued = this.#first as Queued
+    this.#first = queued.next
+    if (!this.#first) this.#last = undefined
+    // An answered request in the old generation would keep all later ones alive until the next full collection.
+    queued.next = undefined
+    this.#outstanding--
     load.requests--
     load.bytes -= queued.size
-    if (this.#queueAt === this.#queue.length) {
-      this.#queue = []
-      this.#queueAt = 0
-    }
     return queued
   }
   /** Must be called when the connection has closed. */
   clear(): void {
-    while (this.#queueAt < this.#queue.length) this.#dequeue()
+    while (this.#first) this.#dequeue()
   }
 
   /** Called when a write of this connection was applied. It is the head of the queue. Answers it and the reads behind it. */
@@ -217,7 +224,7 @@ export class Requests {
     this.#answerReads(now)
   }
   #answerReads(now: number): void {
-    while (this.#queueAt < this.#queue.length && this.#queue[this.#queueAt].read) {
+    while (this.#first?.read) {
       const next = this.#dequeue()
       this.#answerRead(next.xid, next.type, next.read as Read, next.reader as Reader, next.receivedAt, now)
     }
