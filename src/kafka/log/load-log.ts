@@ -12,6 +12,7 @@ import type { LoadedLog } from './partition-log.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
 import { ProducerState } from './producer-state.ts'
 import { rebuildProducers } from './rebuild-producers.ts'
+import { segmentIndexFor } from './read-segments.ts'
 import { recoverSegment } from './recover-segment.ts'
 import { Segment, type SegmentEnd } from './segment.ts'
 
@@ -194,6 +195,7 @@ export async function loadLog(context: LogContext, request: LoadRequest): Promis
     directoryChanged = true
   }
   const logStartOffset = Math.max(request.logStartOffset, segments[0].baseOffset)
+  if (!request.isClean) epochs = await withEarlierEpochs(epochs, segments, logStartOffset)
   epochs.truncateEnd(endOffset)
   epochs.truncateStart(logStartOffset)
   // Each durable write delays the start, and most of thousands of logs have not changed.
@@ -342,6 +344,20 @@ async function readEpochs({ host }: LogContext, directory: string): Promise<Lead
     host.logger.named('kafka.log').warn('the leader epochs cannot be read; rebuilding them from the batches of the log', { error })
     return undefined
   }
+}
+/** DeleteRecords drops epochs at once, and reaches the checkpoint later. After a crash in between, records are back without their epochs. */
+async function withEarlierEpochs(epochs: LeaderEpochs, segments: readonly Segment[], logStartOffset: number): Promise<LeaderEpochs> {
+  const knownFrom = epochs.entries.at(0)?.startOffset ?? 0
+  if (knownFrom <= logStartOffset) return epochs
+  const all = new LeaderEpochs()
+  reading: for (const segment of segments.slice(segmentIndexFor(segments, logStartOffset)))
+    for await (const { batch } of segment.batches(0, segment.writtenSize)) {
+      // Messages of the old formats have no epochs.
+      if (batch.baseOffset >= knownFrom || batch.isLegacy) break reading
+      if (batch.partitionLeaderEpoch > all.latest) all.assign(batch.partitionLeaderEpoch, batch.baseOffset)
+    }
+  for (const { epoch, startOffset } of epochs.entries) all.assign(epoch, startOffset)
+  return all
 }
 async function epochsOf(segments: readonly Segment[]): Promise<LeaderEpochs> {
   const epochs = new LeaderEpochs()

@@ -39,3 +39,19 @@ test('after a power cut at any moment, the remaining records have the epochs in 
     }
   }
 })
+
+test('records that are back after a crash, because their deletion was not in the checkpoint yet, have their epochs again', async () => {
+  const disk = new SimulatedDisk()
+  const { manager } = await openOn(disk, { segmentBytes: 300 })
+  const log = await manager.create('t', 0)
+  for (let batch = 0; batch < 8; batch++) await append(log, encodeBatch(numbered(batch * 3, 3)), { leaderEpoch: batch >> 1 })
+  await log.flush()
+  log.setHighWatermark(24)
+  await manager.checkpoint()
+  await log.deleteRecords(8)
+  await log.saved
+  const again = (await openOn(disk.afterPowerCut({ seed: 1, keep: 'synced' }))).manager.get('t', 0)!
+  const offsets = (await readAll(again)).map(({ offset }) => offset)
+  expect(offsets).toHaveLength(24)
+  expect(offsets.map((offset) => again.epochOf(offset))).toEqual(offsets.map((offset) => Math.floor(offset / 6)))
+})
