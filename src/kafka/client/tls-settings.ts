@@ -14,7 +14,7 @@ interface TlsSettingsOptions {
 
 /** Throws a LoginSettingError that names the setting or file. */
 export function tlsFrom({ side, textOf, readFile }: TlsSettingsOptions): TlsOptions {
-  const text = (key: string): string | null => textOf(key) || null
+  const text = (key: string): string | null => textOf(key)?.trim() || null
   const list = (key: string): string[] => (text(key) ?? '').split(',').flatMap((item) => item.trim() || [])
   const reading = <T>(what: string, read: () => T): T => {
     try {

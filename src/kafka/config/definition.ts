@@ -145,10 +145,10 @@ export function readValue(definition: Definition, raw: string | null): ReadValue
 
 function parse(type: ConfigType, raw: string | null): ReadValue {
   if (raw === null) return { ok: true, value: type === 'list' ? [] : null }
-  if (type === 'password') return { ok: true, value: raw }
   const trimmed = raw.trim()
   switch (type) {
     case 'string':
+    case 'password':
     case 'class':
       return { ok: true, value: trimmed }
     case 'list':

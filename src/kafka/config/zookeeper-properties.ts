@@ -19,7 +19,7 @@ export function zooKeeperPropertiesFrom(textOf: (key: string) => string | undefi
   const properties = new Map<string, string>()
   for (const [key, name] of Object.entries(names)) {
     const text = textOf(key)
-    if (text !== undefined) properties.set(name, text)
+    if (text !== undefined) properties.set(name, text.trim())
   }
   const algorithm = textOf(nameCheck)
   if (algorithm !== undefined) properties.set('zookeeper.ssl.hostnameVerification', String(algorithm.trim().toUpperCase() === 'HTTPS'))

@@ -178,3 +178,17 @@ test('a broker with an unusable certificate does not start, and the error names 
   )
   await expect(start({ ...server, 'ssl.engine.factory.class': 'a.B' })).rejects.toThrow('ssl.engine.factory.class')
 })
+
+test("blanks behind a password do not count, as in Apache's broker", async () => {
+  const padded = Object.fromEntries(Object.entries(server).map(([key, value]) => [key, `${value} \t`]))
+  const broker = {
+    ...padded,
+    'listeners': 'SSL://127.0.0.1:0',
+    'inter.broker.listener.name': 'SSL',
+    'delegation.token.secret.key': 'shared ',
+  }
+  const other = await Ottla.start({ broker })
+  const { values } = other.broker.services.settings
+  await other.stop()
+  expect(values['delegation.token.secret.key']).toBe('shared')
+})
