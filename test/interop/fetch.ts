@@ -97,8 +97,13 @@ const programs = {
   },
   'kafka4': {
     about: "Kafka 4's Java client (Maven) with the programs of java/kafka; its class path",
+    // The client needs Jackson for OAUTHBEARER, and does not declare it.
     install: (installer) =>
-      installer.java('kafka4', ['org.apache.kafka:kafka-clients:4.2.0', 'org.slf4j:slf4j-simple:1.7.36'], ['java/report', 'java/kafka']),
+      installer.java(
+        'kafka4',
+        ['org.apache.kafka:kafka-clients:4.2.0', 'com.fasterxml.jackson.core:jackson-databind:2.16.2', 'org.slf4j:slf4j-simple:1.7.36'],
+        ['java/report', 'java/kafka'],
+      ),
   },
   'kafka-streams': {
     about: "Kafka 3.9's Streams (Maven) with the programs of java/streams; its class path",

@@ -3,7 +3,10 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
+	"os"
 	"sort"
 	"strconv"
 	"sync"
@@ -13,6 +16,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	. "interop/report"
@@ -318,6 +324,28 @@ func token() any {
 	return len(Got(kadm.NewClient(client(kgo.SASL(login))).ListBrokers(ctx)))
 }
 
+// The size of the first record, read with each login. `more` has the address for TLS, the authority's certificate and a token.
+func logins() any {
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(Got(os.ReadFile(more[1])))
+	protocols := map[string][]kgo.Opt{"SASL_PLAINTEXT": {}, "SASL_SSL": {kgo.SeedBrokers(more[0]), kgo.DialTLSConfig(&tls.Config{RootCAs: trusted})}}
+	user := scram.Auth{User: "alice", Pass: "hush"}
+	mechanisms := []sasl.Mechanism{
+		plain.Auth{User: "alice", Pass: "hush"}.AsMechanism(), user.AsSha256Mechanism(), user.AsSha512Mechanism(), oauth.Auth{Token: more[2]}.AsMechanism(),
+	}
+	sizes := map[string]int{}
+	for protocol, options := range protocols {
+		for _, mechanism := range mechanisms {
+			consumer := client(append(options, kgo.SASL(mechanism), kgo.ConsumeTopics(topic))...)
+			fetches := consumer.PollFetches(ctx)
+			Must(fetches.Err())
+			sizes[protocol+" "+mechanism.Name()] = len(fetches.Records()[0].Value)
+			consumer.Close()
+		}
+	}
+	return sizes
+}
+
 func main() {
-	Print(map[string]func() any{"roundtrip": roundtrip, "group": group, "administration": administration, "token": token}[which]())
+	Print(map[string]func() any{"roundtrip": roundtrip, "group": group, "administration": administration, "token": token, "logins": logins}[which]())
 }

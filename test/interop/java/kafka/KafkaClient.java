@@ -54,6 +54,7 @@ public final class KafkaClient {
             case "topics" -> topics();
             case "groups" -> groups();
             case "login" -> login();
+            case "logins" -> logins();
             default -> throw new IllegalArgumentException(args[0]);
         }));
     }
@@ -71,6 +72,23 @@ public final class KafkaClient {
         try (Admin admin = Admin.create(config)) {
             return admin.describeCluster().nodes().get().size();
         }
+    }
+
+    /** The size of the first record, read with each login. `more` has the address for TLS and the authority's certificate. */
+    private static Map<String, Integer> logins() {
+        String user = "LoginModule required username=\"alice\" password=\"hush\";";
+        Map<String, String> modules = Map.of("PLAIN", "plain.Plain" + user, "SCRAM-SHA-256", "scram.Scram" + user, "SCRAM-SHA-512",
+            "scram.Scram" + user, "OAUTHBEARER", "oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub=\"alice\";");
+        Map<String, Integer> sizes = new TreeMap<>();
+        Map.of("SASL_PLAINTEXT", broker, "SASL_SSL", more[0]).forEach((protocol, address) -> modules.forEach((mechanism, module) -> {
+            try (KafkaConsumer<String, String> consumer = consumer("bootstrap.servers", address, "security.protocol", protocol,
+                    "sasl.mechanism", mechanism, "sasl.jaas.config", "org.apache.kafka.common.security." + module,
+                    "ssl.truststore.type", "PEM", "ssl.truststore.location", more[1])) {
+                consumer.assign(List.of(new TopicPartition(topic, 0)));
+                sizes.put(protocol + " " + mechanism, consumer.poll(Duration.ofSeconds(60)).iterator().next().value().length());
+            }
+        }));
+        return sizes;
     }
 
     private static Admin admin() {
