@@ -195,8 +195,10 @@ export class RecordWalk {
 function varint(b: Uint8Array, from: number, end: number): number {
   let value = 0
   for (let at = from, shift = 0; at < end && shift < 35; at++, shift += 7) {
-    value += (b[at] & 0x7f) * 2 ** shift
-    if (b[at] < 0x80) return value <= 0xffff_ffff ? (value > 0x7fff_ffff ? -1 : value) : -1
+    const byte = b[at]
+    if (shift === 28 && byte > 7) return -1
+    value |= (byte & 0x7f) << shift
+    if (byte < 0x80) return value
   }
   return -1
 }
@@ -228,23 +230,18 @@ function recordSize(head: Uint8Array): number {
 /** The end of the headers, or −1. */
 function skipHeaders(b: Uint8Array, from: number, end: number): number {
   let at = from
-  const next = (): number => {
-    const raw = varint(b, at, end)
-    if (raw < 0) return NaN
-    // A length may have more bytes than necessary, so skip all of them.
-    while (b[at++] > 0x7f);
-    return (raw >>> 1) ^ -(raw & 1)
-  }
-  const count = next()
-  if (!(count >= 0) || count > (end - at) / 2) return -1
+  const count = varint(b, at, end)
+  // Negative numbers are odd. So is −1 for a malformed one.
+  if ((count & 1) === 1) return -1
+  // A length may have more bytes than necessary, so skip all of them.
+  while (b[at++] > 0x7f);
+  // The encoded count is twice the number of headers: one for each key and each value.
   for (let index = 0; index < count; index++) {
-    const keySize = next()
-    if (!(keySize >= 0)) return -1
-    at += keySize
-    if (at > end) return -1
-    const valueSize = next()
-    if (!(valueSize >= -1)) return -1
-    at += Math.max(valueSize, 0)
+    const raw = varint(b, at, end)
+    const isNullValue = raw === 1 && (index & 1) === 1
+    if ((raw & 1) === 1 && !isNullValue) return -1
+    while (b[at++] > 0x7f);
+    at += raw >>> 1
     if (at > end) return -1
   }
   return at
