@@ -282,6 +282,8 @@ export class ZnodeTree {
     }
     const node = this.#nodes.get(path)
     if (!node) return failed(type, errorCode.noNode, path)
+    // A fuzzy snapshot of Apache's server may have the children of a later znode at this path. Later transactions create them again.
+    if (node.children) for (const below of this.#descendantsOf(node).toReversed()) this.#delete(type, below, zxid)
     const acl = this.aclOf(node)
     const { dataLength } = node
     this.#unlink(path, node, parent)
@@ -289,6 +291,12 @@ export class ZnodeTree {
     this.#count(path, -1, -dataLength)
     if (!this.watches.isEmpty) this.watches.deleted(path, zxid, acl, this.aclOf(parent))
     return { type, err: 0, path, stat: undefined, operations: undefined }
+  }
+  /** Parents before their children. */
+  #descendantsOf(node: Znode): string[] {
+    const paths = [...(node.children ?? [])]
+    for (const path of paths) for (const child of this.#nodes.get(path)?.children ?? []) paths.push(child)
+    return paths
   }
   #setData(
     body: { type: number; path: string; data: Buffer | null; version: number; content?: number },

@@ -380,3 +380,33 @@ test('a snapshot taken while transactions are applied, and a replay of the log, 
     { numRuns: 500 },
   )
 })
+
+/** The paths that a client finds from the root, and their data. */
+function reachable(tree: ZnodeTree, path = '/'): string[] {
+  const node = tree.get(path)!
+  const below = tree.childrenOf(node, path).flatMap((name) => reachable(tree, `${path === '/' ? '' : path}/${name}`))
+  return [`${path}=${node.data?.toString('hex')}`, ...below].toSorted()
+}
+
+test("a replay restores the tree from a snapshot that has later znodes, as Apache's snapshots do", () => {
+  const change = fc.tuple(fc.constantFrom('create' as const, 'delete' as const), fc.constantFrom('/a', '/a/b', '/a/c', '/a/b/d'))
+  fc.assert(
+    fc.property(fc.array(change, { maxLength: 30, size: 'max' }), fc.nat(20), fc.nat(20), (changes, begin, ahead) => {
+      const bench = new Bench()
+      const copy = new ZnodeTree(bench.tree.types)
+      const log = changes.map(([kind, path], at) => {
+        const data = Buffer.from([at])
+        const transaction =
+          kind === 'create'
+            ? bench.prepare(op.create, CreateRequest.encode({ path, data, acl: open, flags: 0 }))
+            : bench.prepare(op.delete, DeleteRequest.encode({ path, version: -1 }))
+        bench.apply()
+        return transaction
+      })
+      for (const transaction of [...log.slice(0, begin + ahead), ...log.slice(begin)]) copy.apply(transaction)
+      expect(reachable(copy)).toEqual(reachable(bench.tree))
+      expect([copy.nodeCount, copy.approximateDataSize]).toEqual([bench.tree.nodeCount, bench.tree.approximateDataSize])
+    }),
+    { numRuns: 1_000 },
+  )
+})
