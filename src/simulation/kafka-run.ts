@@ -272,7 +272,7 @@ function inSyncIn({ server }: SimulatedZooKeeper): InSync[] | undefined {
   if (!server?.tree.get(topics)) return undefined
   const childrenOf = (path: string): string[] => {
     const node = server.tree.get(path)
-    return node ? server.tree.childrenOf(node, path) : []
+    return node ? server.tree.childrenOf(node) : []
   }
   return childrenOf(topics).flatMap((name) =>
     childrenOf(`${topics}/${name}/partitions`).flatMap((index) => {

@@ -62,7 +62,7 @@ const children =
     if (!node) return errorCode.noNode
     if (mayNot(context, node, permission.read, asker)) return errorCode.noAuth
     if (watch && asker.isOpen) context.tree.watches.children.add(path, asker, watchMode.oneShot)
-    records.GetChildrenResponse.write(writer, { children: context.tree.childrenOf(node, path) })
+    records.GetChildrenResponse.write(writer, { children: context.tree.childrenOf(node) })
     if (withStat) node.writeStat(writer, context.tree.showsOwner(node))
     return 0
   }
@@ -115,7 +115,7 @@ const multiRead: Read = (context, asker, reader, writer) => {
     if (!node) return { type: op.error, err: errorCode.noNode }
     if (mayNot(context, node, permission.read, asker)) return { type: op.error, err: errorCode.noAuth }
     if (type === op.getData) return { type, data: node.data, stat: context.tree.statOf(node) }
-    return { type, children: context.tree.childrenOf(node, path) }
+    return { type, children: context.tree.childrenOf(node) }
   })
   writeMultiResponse(writer, results)
   return 0

@@ -118,7 +118,8 @@ export class ZooKeeperServer implements ConnectionOwner<ClientConnection>, Serve
     const config = member?.config ?? asked
     const options = member ? { ...given, ensemble: member.ensemble } : given
     const { ensemble } = options
-    const tree = new ZnodeTree({ extendedTypes: config.extendedTypes, emulate353: config.emulate353 })
+    // No client knows to the nanosecond how long this process has run.
+    const tree = new ZnodeTree({ extendedTypes: config.extendedTypes, emulate353: config.emulate353 }, host.clock.monotonic() * 1e6)
     const logging: Host = { ...host, logger: host.logger.named('zookeeper') }
     for (const weakening of weakeningsOf(config)) logging.logger.warn(weakening)
     const logins = await ClientLogins.read(logging, config.logins)

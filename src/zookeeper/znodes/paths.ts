@@ -4,7 +4,10 @@ export const reserved = { zookeeper: '/zookeeper', quota: '/zookeeper/quota', co
 
 /** The parent of `path`; '' is the root. */
 export function parentOf(path: string): string {
-  return path.slice(0, path.lastIndexOf('/'))
+  // `lastIndexOf` calls V8's runtime, which takes longer than this loop.
+  let slash = path.length - 1
+  while (slash >= 0 && path.charCodeAt(slash) !== 0x2f) slash--
+  return path.slice(0, slash)
 }
 /** Whether `path` is one of the four znodes that always exist and cannot be deleted. */
 export function isReserved(path: string): boolean {

@@ -1,6 +1,7 @@
 /** The changes of writes that are prepared but not applied yet: the newest state of each znode they touch. */
 import type { Acl } from '../protocol/records.ts'
 import type { Digested } from './digest.ts'
+import { PathTable } from './path-table.ts'
 import type { ZnodeTree } from './tree.ts'
 
 /** A znode after all prepared writes. */
@@ -49,7 +50,7 @@ export class PendingNode implements Digested {
 
 export class PendingChanges {
   readonly #tree: ZnodeTree
-  readonly #newest = new Map<string, PendingNode>()
+  readonly #newest: PathTable<PendingNode>
   /** The znode and the zxid of each change. A znode that is changed in place is in the list several times. */
   #nodes: PendingNode[] = []
   #zxids: bigint[] = []
@@ -61,6 +62,7 @@ export class PendingChanges {
 
   constructor(tree: ZnodeTree) {
     this.#tree = tree
+    this.#newest = new PathTable(tree.seed)
   }
   get size(): number {
     return this.#nodes.length - this.#applied
@@ -85,7 +87,7 @@ export class PendingChanges {
     this.#undo?.push(this.#newest.get(node.path))
     this.#nodes.push(node)
     this.#zxids.push(zxid)
-    if (node.changedBy === 0n) this.#newest.set(node.path, node)
+    if (node.changedBy === 0n) this.#newest.set(node)
     node.changedBy = zxid
   }
   /** Until `commit`, `rollback` can undo the changes that follow. */
@@ -97,11 +99,11 @@ export class PendingChanges {
   rollback(): void {
     if (!this.#undo) return
     while (this.#nodes.length > this.#undoFrom) {
-      const { path } = this.#nodes.pop() as PendingNode
+      const node = this.#nodes.pop() as PendingNode
       this.#zxids.pop()
       const before = this.#undo.pop()
-      if (before) this.#newest.set(path, before)
-      else this.#newest.delete(path)
+      if (before) this.#newest.set(before)
+      else this.#newest.delete(node)
     }
   }
   /** Keeps the changes since `begin`. */
@@ -114,13 +116,13 @@ export class PendingChanges {
     const zxids = this.#zxids
     while (this.#applied < nodes.length && zxids[this.#applied] <= zxid) {
       const node = nodes[this.#applied++]
-      if (node.changedBy <= zxid && this.#newest.get(node.path) === node) this.#newest.delete(node.path)
+      if (node.changedBy <= zxid) this.#newest.delete(node)
     }
     if (this.#applied === nodes.length) {
       this.#nodes = []
       this.#zxids = []
       this.#applied = 0
-    } else if (this.#applied > 4096) {
+    } else if (this.#applied * 2 > nodes.length) {
       this.#nodes = nodes.slice(this.#applied)
       this.#zxids = zxids.slice(this.#applied)
       this.#applied = 0

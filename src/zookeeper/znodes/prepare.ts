@@ -216,7 +216,7 @@ export class Preparation {
     if (hasTTL && !this.#tree.types.extendedTypes) refuse(errorCode.unimplemented)
     // createTTL makes a TTL znode whatever the flags say. Without a valid TTL its owner would be invalid, and Apache's server would exit.
     if (hasTTL || type === op.createTTL ? !isTTL(ttl) || !hasTTL : ttl >= 0n) refuse(errorCode.badArguments)
-    if (asked.path.lastIndexOf('/') < 0 || asked.path.includes('\0')) refuse(errorCode.badArguments)
+    if (!asked.path.includes('/') || asked.path.includes('\0')) refuse(errorCode.badArguments)
     const acl = fixedAcl(asked.acl, ids, this.#schemes) ?? refuse(errorCode.invalidACL)
     const parent = this.#pending.find(parentOf(asked.path)) ?? refuse(errorCode.noNode)
     this.#allow(parent, permission.create, ids)
@@ -267,7 +267,7 @@ export class Preparation {
     }
   }
   #delete({ path, version }: { path: string; version: number }, { ids }: WriteRequest, zxid: bigint): SimpleBody {
-    if (path.lastIndexOf('/') < 0 || path.includes('\0') || isReserved(path)) refuse(errorCode.badArguments)
+    if (!path.includes('/') || path.includes('\0') || isReserved(path)) refuse(errorCode.badArguments)
     const parent = this.#pending.find(parentOf(path)) ?? refuse(errorCode.noNode)
     this.#allow(parent, permission.delete, ids)
     const node = this.#pending.find(path) ?? refuse(errorCode.noNode)
@@ -278,7 +278,7 @@ export class Preparation {
   }
   /** Requested by the server itself, for an empty container or an expired TTL znode. */
   #deleteContainer(path: string, zxid: bigint): SimpleBody {
-    if (path.lastIndexOf('/') < 0 || isReserved(path)) refuse(errorCode.badArguments)
+    if (!path.includes('/') || isReserved(path)) refuse(errorCode.badArguments)
     const parent = this.#pending.find(parentOf(path)) ?? refuse(errorCode.noNode)
     const node = this.#pending.find(path) ?? refuse(errorCode.noNode)
     if (node.childCount > 0) refuse(errorCode.notEmpty)

@@ -15,17 +15,16 @@ export interface TreeWalk {
 export const passedMax = 256
 
 export class LiveWalk implements TreeWalk {
-  readonly #nodes: ReadonlyMap<string, Znode>
   readonly #aclBefore: ReadonlyMap<string, number>
   readonly #high: number
   readonly #low: number
-  /** Iterators of the live sets, as copies of a million children are too large. `next` skips znodes created or deleted meanwhile. */
-  readonly #stack: Iterator<string>[] = [[''].values()]
+  /** For each depth the next znode to look at, which may have been deleted since. */
+  readonly #stack: (Znode | undefined)[]
   path = ''
   #node: Znode | undefined
 
-  constructor(nodes: ReadonlyMap<string, Znode>, aclBefore: ReadonlyMap<string, number>, zxid: bigint) {
-    this.#nodes = nodes
+  constructor(root: Znode | undefined, aclBefore: ReadonlyMap<string, number>, zxid: bigint) {
+    this.#stack = [root]
     this.#aclBefore = aclBefore
     this.#high = highOf(zxid)
     this.#low = lowOf(zxid) >>> 0
@@ -39,24 +38,23 @@ export class LiveWalk implements TreeWalk {
   }
   next(): 'znode' | 'passed' | 'end' {
     // Go on with the current children of the last znode. Those created meanwhile are too new for the snapshot and are skipped below.
-    const { children } = (this.#node && this.#nodes.get(this.path)) ?? {}
-    if (children) this.#stack.push(children.values())
+    if (this.#node?.firstChild) this.#stack.push(this.#node.firstChild)
     this.#node = undefined
     for (let passed = 0; passed < passedMax;) {
       const { length } = this.#stack
       if (length === 0) return 'end'
-      const { value: path, done } = this.#stack[length - 1].next()
-      if (done) {
+      const node = this.#stack[length - 1]
+      if (!node) {
         this.#stack.pop()
         continue
       }
-      const node = this.#nodes.get(path)
+      this.#stack[length - 1] = node.nextSibling
       // Skip a znode that was created or deleted since the snapshot began. Replaying the log creates or deletes it again.
-      if (!node || node.isYoungerThan(this.#high, this.#low)) {
+      if (node.isReleased || node.isYoungerThan(this.#high, this.#low)) {
         passed++
         continue
       }
-      this.path = path
+      this.path = node.path
       this.#node = node
       return 'znode'
     }

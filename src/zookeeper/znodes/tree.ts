@@ -13,6 +13,7 @@ import type { SimpleBody, Transaction, TxnHeader } from '../protocol/transaction
 import { AclCache, openAcl, openAclId } from './acl-cache.ts'
 import { contentDigest, DigestSum, isDigested } from './digest.ts'
 import { containerOwner, lifetimeOf, ownerOfTTL, type ExtendedTypes, type Lifetime } from './owner.ts'
+import { PathTable } from './path-table.ts'
 import { parentOf, reserved } from './paths.ts'
 import { formatStats, limitsName, parseQuota, QuotaPaths, quotaPathOf, statsName, statsPath } from './quota.ts'
 import { SlabMemory } from './slabs.ts'
@@ -71,7 +72,7 @@ export class ZnodeTree {
   lastProcessedZxid = 0n
   /** The digests after the last 1,024 transactions whose zxid is divisible by 128, for the command `hash`. */
   readonly digestLog: { zxid: bigint; digest: bigint }[] = []
-  readonly #nodes = new Map<string, Znode>()
+  readonly #nodes: PathTable<Znode>
   readonly #ephemerals = new Map<bigint, Set<string>>()
   readonly #containers = new Set<string>()
   readonly #ttls = new Set<string>()
@@ -82,7 +83,9 @@ export class ZnodeTree {
   #dataSize = 0
   #ephemeralCount = 0
 
-  constructor(types: ExtendedTypes = { extendedTypes: false, emulate353: false }) {
+  /** `seed` is that of `PathTable`. It changes no result. */
+  constructor(types: ExtendedTypes = { extendedTypes: false, emulate353: false }, seed = 0) {
+    this.#nodes = new PathTable(seed)
     this.types = types
     this.clear()
     this.#addReserved()
@@ -92,6 +95,9 @@ export class ZnodeTree {
 
   get(path: string): Znode | undefined {
     return this.#nodes.get(path === '/' ? '' : path)
+  }
+  get seed(): number {
+    return this.#nodes.seed
   }
   /** The root counts twice, as in Apache's server. */
   get nodeCount(): number {
@@ -121,24 +127,15 @@ export class ZnodeTree {
     return statOf(node, this.showsOwner(node) ? node.ephemeralOwner : 0n)
   }
   /** The names of the children, without the parent's path. */
-  childrenOf(node: Znode, path: string): string[] {
-    if (!node.children) return []
-    const from = path === '/' ? 1 : path.length + 1
+  childrenOf(node: Znode): string[] {
+    const from = node.path.length + 1
     const names: string[] = []
-    for (const child of node.children) names.push(child.slice(from))
+    for (let child = node.firstChild; child; child = child.nextSibling) names.push(child.path.slice(from))
     return names
   }
   /** The number of znodes below `path`. For the root it is `nodeCount` − 2, as in Apache's server. */
   descendantCount(path: string): number {
-    if (path === '/') return this.nodeCount - 2
-    let count = 0
-    const walk = [...(this.get(path)?.children ?? [])]
-    for (let child = walk.pop(); child !== undefined; child = walk.pop()) {
-      count++
-      const below = this.#nodes.get(child)?.children
-      if (below) walk.push(...below)
-    }
-    return count
+    return path === '/' ? this.nodeCount - 2 : (this.get(path)?.descendants().length ?? 0)
   }
   ephemeralsOf(session: bigint): ReadonlySet<string> {
     return this.#ephemerals.get(session) ?? noPaths
@@ -245,7 +242,7 @@ export class ZnodeTree {
         this.#countCreation(parent, parentPath, body.parentCVersion, zxid)
       return failed(body.type, errorCode.nodeExists, path)
     }
-    const node = new Znode(this.#memory, body.data, this.acls.use(body.acl ?? openAcl), {
+    const node = new Znode(this.#memory, path, body.data, this.acls.use(body.acl ?? openAcl), {
       czxid: zxid,
       mzxid: zxid,
       pzxid: zxid,
@@ -258,7 +255,7 @@ export class ZnodeTree {
     })
     const cversion = body.parentCVersion === -1 ? (parent.cversion + 1) | 0 : body.parentCVersion
     if (cversion > parent.cversion) this.#countCreation(parent, parentPath, cversion, zxid)
-    this.#link(path, node, parent, body.content ?? contentDigest(path, body.data))
+    this.#link(node, parent, body.content ?? contentDigest(path, body.data))
     // Counting replaces the data of a new znode for the counts, which may lie in the counted subtree.
     const { dataLength } = node
     if (path.startsWith(reserved.quota)) this.#quotaNodeCreated(path, parentPath)
@@ -283,20 +280,14 @@ export class ZnodeTree {
     const node = this.#nodes.get(path)
     if (!node) return failed(type, errorCode.noNode, path)
     // A fuzzy snapshot of Apache's server may have the children of a later znode at this path. Later transactions create them again.
-    if (node.children) for (const below of this.#descendantsOf(node).toReversed()) this.#delete(type, below, zxid)
+    if (node.childCount > 0) for (const below of node.descendants().toReversed()) this.#delete(type, below.path, zxid)
     const acl = this.aclOf(node)
     const { dataLength } = node
-    this.#unlink(path, node, parent)
+    this.#unlink(node, parent)
     if (path.startsWith(reserved.quota) && path.endsWith(`/${limitsName}`)) this.quotas.delete(quotaPathOf(parentPath))
     this.#count(path, -1, -dataLength)
     if (!this.watches.isEmpty) this.watches.deleted(path, zxid, acl, this.aclOf(parent))
     return { type, err: 0, path, stat: undefined, operations: undefined }
-  }
-  /** Parents before their children. */
-  #descendantsOf(node: Znode): string[] {
-    const paths = [...(node.children ?? [])]
-    for (const path of paths) for (const child of this.#nodes.get(path)?.children ?? []) paths.push(child)
-    return paths
   }
   #setData(
     body: { type: number; path: string; data: Buffer | null; version: number; content?: number },
@@ -349,9 +340,10 @@ export class ZnodeTree {
     this.sessions.delete(clientId)
   }
 
-  #link(path: string, node: Znode, parent: Znode | undefined, content: number): void {
-    this.#nodes.set(path, node)
-    if (parent) (parent.children ??= new Set()).add(path)
+  #link(node: Znode, parent: Znode | undefined, content: number): void {
+    const { path } = node
+    this.#nodes.set(node)
+    parent?.addChild(node)
     this.#dataSize += path.length + node.dataLength
     node.content = content
     node.digest = 0
@@ -373,13 +365,10 @@ export class ZnodeTree {
       case 'persistent':
     }
   }
-  #unlink(path: string, node: Znode, parent: Znode): void {
-    this.#nodes.delete(path)
-    const { children } = parent
-    if (children) {
-      children.delete(path)
-      if (children.size === 0) parent.children = undefined
-    }
+  #unlink(node: Znode, parent: Znode): void {
+    const { path } = node
+    this.#nodes.delete(node)
+    parent.removeChild(node)
     this.#dataSize -= path.length + node.dataLength
     if (isDigested(path)) this.digestSum.subtract(node.digest >>> 0)
     if (this.#snapshots === 0) this.acls.release(node.aclId)
@@ -425,17 +414,10 @@ export class ZnodeTree {
   #recount(quotaPath: string): void {
     const stats = this.#nodes.get(statsPath(quotaPath))
     if (!stats) return
-    let count = 0
-    let size = 0
-    const walk = [quotaPath]
-    for (let path = walk.pop(); path !== undefined; path = walk.pop()) {
-      const node = this.#nodes.get(path)
-      if (!node) continue
-      count++
-      size += node.dataLength
-      if (node.children) walk.push(...node.children)
-    }
-    this.#replaceData(stats, statsPath(quotaPath), formatStats(count, size))
+    const top = this.#nodes.get(quotaPath)
+    const counted = top ? [top, ...top.descendants()] : []
+    const size = counted.reduce((sum, { dataLength }) => sum + dataLength, 0)
+    this.#replaceData(stats, statsPath(quotaPath), formatStats(counted.length, size))
   }
   /** Adds to the counts of the quota that covers `path`. Changes neither version nor time of the stats znode, and triggers no watch. */
   #count(path: string, nodes: number, size: number): void {
@@ -472,34 +454,29 @@ export class ZnodeTree {
   }
   /** Adds a znode, parents first; the root's path is ''. Throws if the parent or the ACL number is unknown, or if the path exists. */
   restoreNode(path: string, data: Buffer | null, aclId: number, stat: StatPersisted): void {
-    if (this.#nodes.has(path)) throw new Error(`znode ${path || '/'} appears twice`)
+    if (this.#nodes.get(path)) throw new Error(`znode ${path || '/'} appears twice`)
     const parent = path === '' ? undefined : this.#nodes.get(parentOf(path))
     if (path !== '' && !parent) throw new Error(`znode ${path} appears before its parent`)
     if (!this.acls.restoreUse(aclId))
       throw new Error(`znode ${path || '/'} has the ACL number ${aclId}, which the snapshot's table does not have`)
-    this.#link(path, new Znode(this.#memory, data, aclId, stat), parent, contentDigest(path, data))
+    this.#link(new Znode(this.#memory, path, data, aclId, stat), parent, contentDigest(path, data))
   }
   /** Must be called after the last znode, with the zxid in the snapshot's name. */
   finishRestore(zxid: bigint): void {
     this.#addReserved()
     this.acls.purgeUnused()
     this.lastProcessedZxid = zxid
-    const walk = [...(this.get(reserved.quota)?.children ?? [])]
-    for (let path = walk.pop(); path !== undefined; path = walk.pop()) {
-      if (path.endsWith(`/${limitsName}`)) {
-        this.quotas.add(quotaPathOf(parentOf(path)))
-        this.#recount(quotaPathOf(parentOf(path)))
-      }
-      const below = this.#nodes.get(path)?.children
-      if (below) walk.push(...below)
+    for (const { path } of this.get(reserved.quota)!.descendants()) {
+      if (!path.endsWith(`/${limitsName}`)) continue
+      this.quotas.add(quotaPathOf(parentOf(path)))
+      this.#recount(quotaPathOf(parentOf(path)))
     }
   }
   #addReserved(): void {
     const add = (path: string, data: Buffer | null, aclId: number, stat = noStat): void => {
-      if (!this.#nodes.has(path))
+      if (!this.#nodes.get(path))
         this.#link(
-          path,
-          new Znode(this.#memory, data, aclId, stat),
+          new Znode(this.#memory, path, data, aclId, stat),
           path === '' ? undefined : this.#nodes.get(parentOf(path)),
           contentDigest(path, data),
         )
@@ -508,7 +485,7 @@ export class ZnodeTree {
     add('', empty, openAclId)
     add(reserved.zookeeper, empty, openAclId)
     add(reserved.quota, empty, openAclId)
-    if (!this.#nodes.has(reserved.config)) add(reserved.config, empty, this.acls.use(configAcl), { ...noStat, aversion: -1 })
+    if (!this.#nodes.get(reserved.config)) add(reserved.config, empty, this.acls.use(configAcl), { ...noStat, aversion: -1 })
   }
 
   // ---- snapshots
@@ -531,7 +508,7 @@ export class ZnodeTree {
       sessionIds,
       sessionTimeouts,
       acls: this.acls.entries(),
-      walk: () => new LiveWalk(this.#nodes, this.#aclBefore, zxid),
+      walk: () => new LiveWalk(this.#nodes.get(''), this.#aclBefore, zxid),
       close: () => {
         if (!open) return
         open = false

@@ -1,6 +1,6 @@
 /**
  * One znode. A server must be able to hold millions of them. So the numbers and small data are in slabs outside the heap (slabs.ts), and
- * paths are the same strings as the keys of the tree's map.
+ * the children of a znode are a list that runs through them.
  */
 import type { Writer } from '../../wire/writer.ts'
 import type { Stat, StatPersisted } from '../protocol/records.ts'
@@ -40,14 +40,20 @@ export class Znode {
   readonly #at: number
   /** The slab that holds small data, at the offset in the numbers; the data itself if it is larger; '' for empty data; null for no data. */
   #data: Slab | string | Buffer | null = null
-  /** Full paths: the same strings as the keys of the tree's map. */
-  children: Set<string> | undefined = undefined
+  /** '' for the root. */
+  readonly path: string
+  #firstChild: Znode | undefined
+  #childCount = 0
+  #next: Znode | undefined
+  /** That of the first child is the last one. */
+  #previous: Znode | undefined
 
   /** Takes places in `memory` until `release`. Copies `data`, which may be a view of a larger buffer. */
-  constructor(memory: SlabMemory, data: Uint8Array | null, aclId: number, stat: StatPersisted) {
+  constructor(memory: SlabMemory, path: string, data: Uint8Array | null, aclId: number, stat: StatPersisted) {
     const slab = memory.poolFor(numbersSize).withRoom()
     const at = slab.take()
     const view = slab.view
+    this.path = path
     this.#slab = slab
     this.#view = view
     this.#at = at
@@ -65,11 +71,54 @@ export class Znode {
     view.setFloat64(at + aclAt, aclId)
     this.setData(data)
   }
-  /** Gives the places back. Afterwards only `children` may be read. */
+  /** Gives the places back. Afterwards only `path`, `isReleased`, `firstChild` and `nextSibling` may be read. */
   release(): void {
     this.setData(null)
     this.#view = undefined
     this.#slab.give(this.#at)
+  }
+
+  get isReleased(): boolean {
+    return this.#view === undefined
+  }
+
+  /** Children are in the order in which they were added. */
+  get firstChild(): Znode | undefined {
+    return this.#firstChild
+  }
+  /** A removed child keeps its next sibling, so that a walk that has stopped there can go on. */
+  get nextSibling(): Znode | undefined {
+    return this.#next
+  }
+  get childCount(): number {
+    return this.#childCount
+  }
+  addChild(child: Znode): void {
+    const first = (this.#firstChild ??= child)
+    const last = first.#previous
+    if (last) last.#next = child
+    child.#previous = last
+    first.#previous = child
+    this.#childCount++
+  }
+  removeChild(child: Znode): void {
+    const first = this.#firstChild!
+    const following = child.#next ?? first
+    following.#previous = child.#previous
+    if (child === first) this.#firstChild = child.#next
+    else child.#previous!.#next = child.#next
+    child.#previous = undefined
+    this.#childCount--
+  }
+  /** All znodes below this one, parents before their children. */
+  descendants(): Znode[] {
+    const found: Znode[] = []
+    const addChildrenOf = (parent: Znode): void => {
+      for (let child = parent.#firstChild; child; child = child.#next) found.push(child)
+    }
+    addChildrenOf(this)
+    for (const parent of found) addChildrenOf(parent)
+    return found
   }
 
   /** Not a getter: V8 calls its runtime for each use of a private one, which takes ten times as long. */
@@ -234,9 +283,6 @@ export class Znode {
   }
   get dataLength(): number {
     return Math.max(0, this.dataSize)
-  }
-  get childCount(): number {
-    return this.children === undefined ? 0 : this.children.size
   }
   /** The cversion that clients see, which counts creations and deletions. */
   get shownCversion(): number {

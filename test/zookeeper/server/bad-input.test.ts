@@ -206,7 +206,7 @@ function recomputed(server: ZooKeeperServer): bigint {
     const node = tree.get(path || '/')
     if (!node) continue
     if (!path.startsWith('/zookeeper/')) sum += BigInt(znodeDigest(contentDigest(path, node.data), node))
-    if (node.children) walk.push(...node.children)
+    walk.push(...tree.childrenOf(node).map((name) => `${path}/${name}`))
   }
   return BigInt.asIntN(64, sum)
 }

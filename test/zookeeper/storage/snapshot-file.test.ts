@@ -52,7 +52,7 @@ async function write({ sessions, acls, nodes, facts }: Content & { facts: Snapsh
   for (const { id, acl } of acls) writer.acl(id, acl)
   const memory = new SlabMemory()
   for (const { path, data, aclId, stat } of nodes) {
-    writer.node(path, Number(aclId), new Znode(memory, data, Number(aclId), stat))
+    writer.node(path, Number(aclId), new Znode(memory, path, data, Number(aclId), stat))
     if (writer.full) await writer.flush()
   }
   writer.end(facts.digest, facts.lastZxid)

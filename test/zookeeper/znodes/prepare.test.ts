@@ -384,7 +384,7 @@ test('a snapshot taken while transactions are applied, and a replay of the log, 
 /** The paths that a client finds from the root, and their data. */
 function reachable(tree: ZnodeTree, path = '/'): string[] {
   const node = tree.get(path)!
-  const below = tree.childrenOf(node, path).flatMap((name) => reachable(tree, `${path === '/' ? '' : path}/${name}`))
+  const below = tree.childrenOf(node).flatMap((name) => reachable(tree, `${path === '/' ? '' : path}/${name}`))
   return [`${path}=${node.data?.toString('hex')}`, ...below].toSorted()
 }
 

@@ -40,7 +40,7 @@ test('a znode keeps its numbers and data while others are created, changed and d
       for (const [index, each] of steps.entries()) {
         if (each.kind === 'create') {
           const aclId = index % 2 ? -1 : 2 ** 40 + index
-          live.push({ node: new Znode(memory, each.data, aclId, each.stat), data: each.data, stat: each.stat, aclId })
+          live.push({ node: new Znode(memory, '', each.data, aclId, each.stat), data: each.data, stat: each.stat, aclId })
         } else if (live.length > 0) {
           const at = each.at % live.length
           const { node } = live[at]
@@ -72,8 +72,8 @@ test('a znode keeps its numbers and data while others are created, changed and d
 test('data and Stat are written as in records, and data up to 16 KiB is copied', () => {
   fc.assert(
     fc.property(data, stat, fc.boolean(), (content, numbers, shows) => {
-      const node = new Znode(new SlabMemory(), content, 1, numbers)
-      node.children = new Set(['/a', '/b'])
+      const node = new Znode(new SlabMemory(), '', content, 1, numbers)
+      for (const path of ['/a', '/b']) node.addChild(new Znode(new SlabMemory(), path, null, 1, numbers))
       const writer = new Writer()
       node.writeData(writer)
       node.writeStat(writer, shows)
@@ -90,7 +90,7 @@ test('data and Stat are written as in records, and data up to 16 KiB is copied',
 test('isYoungerThan compares zxids like bigints', () => {
   fc.assert(
     fc.property(int64, int64, stat, (czxid, zxid, numbers) => {
-      const node = new Znode(new SlabMemory(), null, 1, { ...numbers, czxid })
+      const node = new Znode(new SlabMemory(), '', null, 1, { ...numbers, czxid })
       const isYounger = (than: bigint): boolean =>
         node.isYoungerThan(Number(BigInt.asIntN(32, than >> 32n)), Number(BigInt.asUintN(32, than)))
       expect(isYounger(zxid)).toBe(czxid > zxid)
@@ -113,7 +113,7 @@ test('memory is reused, and freed when the znodes are deleted', () => {
     aversion: 0,
     ephemeralOwner: 0n,
   }
-  const make = (): Znode[] => Array.from({ length: 10_000 }, () => new Znode(memory, Buffer.alloc(100), 1, none))
+  const make = (): Znode[] => Array.from({ length: 10_000 }, () => new Znode(memory, '', Buffer.alloc(100), 1, none))
   const first = make()
   const full = memory.size
   expect(full).toBeLessThan(10_000 * (80 + 104) * 1.1)
@@ -140,7 +140,7 @@ test('reading a deleted znode throws an error', () => {
     aversion: 0,
     ephemeralOwner: 0n,
   }
-  const node = new Znode(memory, Buffer.from('x'), 1, none)
+  const node = new Znode(memory, '', Buffer.from('x'), 1, none)
   node.release()
   expect(() => node.version).toThrow('a deleted znode was read')
   expect(() => node.release()).toThrow('a deleted znode was read')
