@@ -21,13 +21,21 @@ export class PathTable<Entry extends { readonly path: string }> {
   get size(): number {
     return this.#size
   }
-  get(path: string): Entry | undefined {
-    const slot = this.#slotOf(path, hashOf(path, this.seed))
+  /** For callers that use a path several times, also in another table with this seed. Never 0. */
+  hashOf(path: string): number {
+    let hash = this.seed
+    for (let at = 0; at < path.length; at++) {
+      hash = Math.imul(hash ^ path.charCodeAt(at), 0x9e37_79b1)
+      hash ^= hash >>> 15
+    }
+    return hash | 0x4000_0000
+  }
+  get(path: string, hash = this.hashOf(path)): Entry | undefined {
+    const slot = this.#slotOf(path, hash)
     return this.#hashes[slot] === 0 ? undefined : this.#entries[slot]
   }
   /** Replaces an entry with the same path. */
-  set(entry: Entry): void {
-    const hash = hashOf(entry.path, this.seed)
+  set(entry: Entry, hash = this.hashOf(entry.path)): void {
     const slot = this.#slotOf(entry.path, hash)
     if (this.#hashes[slot] === 0) this.#size++
     this.#hashes[slot] = hash
@@ -35,11 +43,11 @@ export class PathTable<Entry extends { readonly path: string }> {
     if (this.#size * 2 > this.#hashes.length) this.#resize(this.#hashes.length * 2)
   }
   /** Does nothing unless this very entry is in the table. */
-  delete(entry: Entry): void {
+  delete(entry: Entry, hash = this.hashOf(entry.path)): void {
     const hashes = this.#hashes
     const entries = this.#entries
     const mask = hashes.length - 1
-    let free = this.#slotOf(entry.path, hashOf(entry.path, this.seed))
+    let free = this.#slotOf(entry.path, hash)
     if (entries[free] !== entry) return
     // A search ends at a free slot, so later entries move up, unless that would put them before their first choice.
     for (let slot = (free + 1) & mask; hashes[slot] !== 0; slot = (slot + 1) & mask) {
@@ -84,13 +92,3 @@ export class PathTable<Entry extends { readonly path: string }> {
 
 // oxlint-disable-next-line no-new-array -- `Array.from` would call a function for each of millions of slots
 const emptySlots = <Entry>(count: number): (Entry | undefined)[] => new Array<Entry | undefined>(count).fill(undefined)
-
-/** Never 0. */
-function hashOf(path: string, seed: number): number {
-  let hash = seed
-  for (let at = 0; at < path.length; at++) {
-    hash = Math.imul(hash ^ path.charCodeAt(at), 0x9e37_79b1)
-    hash ^= hash >>> 15
-  }
-  return hash | 0x4000_0000
-}

@@ -24,6 +24,8 @@ export class PendingNode implements Digested {
   ephemeralOwner: bigint
   /** The zxid of the last transaction that changes the znode; 0 until `add`. */
   changedBy = 0n
+  /** That of the path in a `PathTable`; 0 until it is known. */
+  hash = 0
 
   constructor(
     path: string,
@@ -71,23 +73,26 @@ export class PendingChanges {
   /** The znode after all prepared writes, or undefined if it will not exist. To change it, call `writable`, then `add`. */
   find(path: string): PendingNode | undefined {
     const key = path === '/' ? '' : path
-    const pending = this.#newest.get(key)
+    const hash = this.#newest.hashOf(key)
+    const pending = this.#newest.get(key, hash)
     if (pending) return pending.exists ? pending : undefined
-    const node = this.#tree.get(path)
-    return (
-      node &&
-      new PendingNode(key, this.#tree.aclOf(node), node, { content: node.content, digest: node.digest >>> 0, childCount: node.childCount })
-    )
+    const node = this.#tree.getHashed(key, hash)
+    if (!node) return undefined
+    const { content, digest, childCount } = node
+    const found = new PendingNode(key, this.#tree.aclOf(node), node, { content, digest: digest >>> 0, childCount })
+    found.hash = hash
+    return found
   }
   /** Returns `node`, or a copy of it if `rollback` may have to restore it. */
   writable(node: PendingNode): PendingNode {
     return this.#undo && node.changedBy !== 0n ? new PendingNode(node.path, node.acl, node, node) : node
   }
   add(zxid: bigint, node: PendingNode): void {
-    this.#undo?.push(this.#newest.get(node.path))
+    node.hash ||= this.#newest.hashOf(node.path)
+    this.#undo?.push(this.#newest.get(node.path, node.hash))
     this.#nodes.push(node)
     this.#zxids.push(zxid)
-    if (node.changedBy === 0n) this.#newest.set(node)
+    if (node.changedBy === 0n) this.#newest.set(node, node.hash)
     node.changedBy = zxid
   }
   /** Until `commit`, `rollback` can undo the changes that follow. */
@@ -116,7 +121,7 @@ export class PendingChanges {
     const zxids = this.#zxids
     while (this.#applied < nodes.length && zxids[this.#applied] <= zxid) {
       const node = nodes[this.#applied++]
-      if (node.changedBy <= zxid) this.#newest.delete(node)
+      if (node.changedBy <= zxid) this.#newest.delete(node, node.hash)
     }
     if (this.#applied === nodes.length) {
       this.#nodes = []

@@ -96,6 +96,10 @@ export class ZnodeTree {
   get(path: string): Znode | undefined {
     return this.#nodes.get(path === '/' ? '' : path)
   }
+  /** The same with the hash of a `PathTable` that has this tree's `seed`. The root's path is ''. */
+  getHashed(path: string, hash: number): Znode | undefined {
+    return this.#nodes.get(path, hash)
+  }
   get seed(): number {
     return this.#nodes.seed
   }
