@@ -345,7 +345,7 @@ async function readEpochs({ host }: LogContext, directory: string): Promise<Lead
     return undefined
   }
 }
-/** DeleteRecords drops epochs at once, and reaches the checkpoint later. After a crash in between, records are back without their epochs. */
+/** DeleteRecords drops epochs at once, and reaches the checkpoint later. A crash in between brings records back without epochs. */
 async function withEarlierEpochs(epochs: LeaderEpochs, segments: readonly Segment[], logStartOffset: number): Promise<LeaderEpochs> {
   const knownFrom = epochs.entries.at(0)?.startOffset ?? 0
   if (knownFrom <= logStartOffset) return epochs
