@@ -67,7 +67,7 @@ export interface DiskFile {
 export interface FileRange {
   readonly position: number
   readonly length: number
-  /** The file, for use in this turn of the event loop. Throws if it no longer has these bytes. */
+  /** Returns the open file, which is valid in this turn of the event loop. Throws if the file was truncated or removed. */
   file(): DiskFile
 }
 /** Ends a connection in the middle of a message, because the rest of a `FileRange` cannot be read. */

@@ -112,7 +112,7 @@ test('a file that has become too short ends the connection, and no other bytes t
   expect(error?.message).toBe(`${file.path} ends before byte 40000000`)
 })
 
-test.runIf(hasSendfile)('bytes that were just written are cached, and a part of the file that nobody has touched is not', () => {
+test.runIf(hasSendfile)('written bytes are in the page cache, and a hole that was never read is not', () => {
   const file = aFile()
   file.truncateSync(2 * content.length)
   expect(file.isCached!(12_345, content.length - 12_345)).toBe(true)

@@ -1,17 +1,11 @@
 /** Finds the batches of a large read without reading them, so that the kernel can send them from the page cache. */
 import type { FileRange } from '../../host/host.ts'
-import { Batch, field, headProblem } from '../records/batch.ts'
+import { Batch, headProblem } from '../records/batch.ts'
 import { CorruptFileError } from './corrupt-file-error.ts'
-import type { Segment } from './segment.ts'
+import { scanHead, scanWindow, type Segment } from './segment.ts'
 
 /** Finding the end of a smaller range costs more than copying it. */
 export const rangeSizeMin = 64 * 1024
-/** Bytes of a batch that have its offsets and size. */
-const headSize = field.baseTimestamp
-/** Enough for the batches between two index entries. */
-const windowSize = 8192
-/** Used only within one synchronous walk. */
-const window = Buffer.allocUnsafeSlow(windowSize)
 /** A search in the index needs about as many reads as the heads of so many batches. */
 const walkedCountMax = 16
 
@@ -53,14 +47,14 @@ function endOfBatches(segment: Segment, limits: Limits): { position: number; nex
   let windowAt = position
   let filled = 0
   let nextOffset = -1
-  while (position + headSize <= to) {
-    if (position + headSize > windowAt + filled) {
+  while (position + scanHead <= to) {
+    if (position + scanHead > windowAt + filled) {
       windowAt = position
-      filled = segment.log.file.readSync(window.subarray(0, Math.min(windowSize, to - position)), position)
-      if (filled < headSize) return undefined
+      filled = segment.log.file.readSync(scanWindow.subarray(0, Math.min(scanWindow.length, to - position)), position)
+      if (filled < scanHead) return undefined
     }
-    const batch = new Batch(window, position - windowAt)
-    if (headProblem(window, batch.at, headSize) !== undefined) return undefined
+    const batch = new Batch(scanWindow, position - windowAt)
+    if (headProblem(scanWindow, batch.at, scanHead) !== undefined) return undefined
     const { baseOffset } = batch
     if (nextOffset < 0 ? baseOffset < segment.baseOffset || baseOffset > start.offsetMax : baseOffset < nextOffset) return undefined
     if (position + batch.size > to || batch.nextOffset > below) break

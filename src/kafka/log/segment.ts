@@ -11,11 +11,9 @@ import { timeEntrySize, TimeIndex } from './time-index.ts'
 import { TransactionIndex } from './transaction-index.ts'
 
 /** Bytes that are needed to see where a batch ends and which format it has. */
-const scanHead = 27
-/** Bytes that are read at a time to find a batch between two index entries. */
-const scanSize = 8192
-/** Used only within one synchronous scan. */
-const window = Buffer.allocUnsafeSlow(scanSize)
+export const scanHead = 27
+/** Receives the bytes that are read at a time to find a batch between two index entries. Valid only within one synchronous scan. */
+export const scanWindow = Buffer.allocUnsafeSlow(8192)
 export const offsetRangeMax = 0x7fff_ffff
 
 export interface SegmentEnd {
@@ -227,12 +225,12 @@ export class Segment {
     while (position < this.writtenSize) {
       if (position - start + scanHead > filled) {
         start = position
-        filled = this.log.file.readSync(window.subarray(0, Math.min(window.length, this.writtenSize - position)), position)
+        filled = this.log.file.readSync(scanWindow.subarray(0, Math.min(scanWindow.length, this.writtenSize - position)), position)
         if (filled < scanHead) throw this.corrupt(position, `the file ends within the head of a batch`)
       }
       const at = position - start
-      const size = lengthEnd + int32At(window, at + 8)
-      const lastOffset = int64At(window, at) + (window[at + 16] < 2 ? 0 : int32At(window, at + 23))
+      const size = lengthEnd + int32At(scanWindow, at + 8)
+      const lastOffset = int64At(scanWindow, at) + (scanWindow[at + 16] < 2 ? 0 : int32At(scanWindow, at + 23))
       if (size < scanHead - 1 || position + size > this.writtenSize)
         throw this.corrupt(position, `the batch has ${size} bytes, but only ${this.writtenSize - position} are left`)
       if (lastOffset >= offset) return { position, size }
