@@ -21,7 +21,10 @@ export interface Timers {
   every(ms: number, then: () => void): Timer
   /** Runs `then` at the end of the event loop's turn, after all input of this turn was handled. */
   endOfTurn(then: () => void): void
-  /** Runs `then` after the current code and all promises that it settles, before any other event of this turn. */
+  /**
+   * Runs `then` after the current code and all promises that it settles, before any other event of this turn. The reads of several busy
+   * connections of a listener with `givesRoom` may be one event.
+   */
   afterPromises(then: () => void): void
   sleep(ms: number): Promise<void>
 }

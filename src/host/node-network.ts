@@ -5,6 +5,8 @@ import { createServer, Socket, type Server } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import type { Connection, FileRange, ListenerSocket, Network } from './host.ts'
+import { BusyReads, BusySockets } from './node-busy-reads.ts'
+import { firstRoom, readingDirectly, readingInto, takenOver, type DirectReads } from './node-direct-reads.ts'
 import { RangeWrites } from './node-range-writes.ts'
 import { connectSecurely, secureServer, undecidedServer } from './node-tls.ts'
 import { TlsWrites } from './node-tls-writes.ts'
@@ -12,50 +14,6 @@ import { clock, timers } from './node-time.ts'
 import { Polling } from './polling.ts'
 import { systemCalls } from './system-calls.ts'
 
-/** The owner's handler and buffers for reads without a copy. */
-interface DirectReads {
-  handler: ((chunk: Buffer) => void) | undefined
-  room: () => Uint8Array
-  /** Copies of what arrived without a handler. TLS delivers what came together with the end of the handshake, also to a paused socket. */
-  early?: Buffer[]
-}
-/** Node's `onread` option. Node's types declare it only for `connect`. */
-function readingInto(reads: DirectReads): object {
-  const callback = (size: number, bytes: Uint8Array): boolean => {
-    const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, size)
-    if (reads.handler) reads.handler(chunk)
-    else (reads.early ??= []).push(Buffer.from(chunk))
-    return true
-  }
-  return { onread: { buffer: () => reads.room(), callback } }
-}
-/**
- * Sockets that a server accepted cannot have `onread`, so a new socket takes over the handle. Returns undefined if this version of Node has
- * no such handle: the connection then receives ordinary chunks.
- */
-function takenOver(socket: Socket, reads: DirectReads): Socket | undefined {
-  const accepted = socket as unknown as { _handle: { useUserBuffer?: unknown } | null }
-  const handle = accepted._handle
-  if (typeof handle?.useUserBuffer !== 'function') return undefined
-  accepted._handle = null
-  socket.destroy()
-  return new Socket({ handle, ...readingInto(reads) } as ConstructorParameters<typeof Socket>[0])
-}
-/**
- * The same for a connection with TLS, whose handle cannot change its owner. The socket receives what `onread` sets in another one. Returns
- * undefined if this version of Node works differently, or if data has already arrived.
- */
-function readingDirectly(socket: Socket, reads: DirectReads): DirectReads | undefined {
-  const model = new Socket(readingInto(reads) as ConstructorParameters<typeof Socket>[0])
-  const keys = Object.getOwnPropertySymbols(model).filter(({ description }) => /^kBuffer(Cb|Gen)?$/.test(description ?? ''))
-  const accepted = socket as unknown as { _handle: { useUserBuffer?: (buffer: Uint8Array) => void } | null }
-  if (keys.length !== 3 || typeof accepted._handle?.useUserBuffer !== 'function' || socket.readableLength > 0) return undefined
-  const first = reads.room()
-  for (const key of keys) Object.assign(socket, { [key]: key.description === 'kBuffer' ? first : (model as never)[key] })
-  accepted._handle.useUserBuffer(first)
-  return reads
-}
-const firstRoomSize = 1024
 /** Measured: up to this size, copying the pieces into one buffer costs less than writing them one by one. */
 const joinedMax = 16 * 1024
 const isLarge = ({ length }: { readonly length: number }): boolean => length >= 256 * 1024
@@ -75,14 +33,17 @@ class NodeConnection implements Connection {
   #drained: (() => void) | undefined
   #isPacedInVain: boolean
   readonly #polling: Polling | undefined
+  readonly #busySockets: BusySockets | undefined
+  #busyReads: BusyReads | undefined
   /** −1 with TLS and on Windows. Valid only while the socket is writable: its number is given to another file after the close. */
   readonly #descriptor: number = -1
-  constructor(socket: Socket, reads?: DirectReads, polling?: Polling) {
+  constructor(socket: Socket, reads?: DirectReads, listener?: { polling: Polling; busySockets: BusySockets }) {
     this.#socket = socket
     if (socket instanceof TLSSocket) this.#tlsWrites = new TlsWrites(socket)
     else this.#descriptor = descriptorOf(socket)
     if (this.#descriptor >= 0) this.writeWithRanges = (pieces, sent) => this.#writeWithRanges(pieces, sent)
-    this.#polling = polling
+    this.#polling = listener?.polling
+    this.#busySockets = listener?.busySockets
     this.#reads = reads
     this.remoteAddress = plainAddress(socket.remoteAddress ?? '')
     this.remotePort = socket.remotePort ?? 0
@@ -110,6 +71,8 @@ class NodeConnection implements Connection {
     this.#reads.early = undefined
     this.#reads.handler = handler
     if (room) this.#reads.room = room
+    if (room && this.#busySockets && this.#descriptor >= 0)
+      this.#busyReads = new BusyReads(this.#socket, this.#descriptor, this.#reads, this.#busySockets)
     // As with a stream, the owner may finish its work first.
     if (early) queueMicrotask(() => early.forEach((chunk) => this.#socket.destroyed || handler(chunk)))
   }
@@ -170,6 +133,8 @@ class NodeConnection implements Connection {
   /** Passes the bytes to the kernel without Node's stream, which is 5 to 10 % of a small request. Returns how many it has taken. */
   #writeAtOnce(bytes: Uint8Array): number {
     if (this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0) return 0
+    const calls = this.#busyReads?.calls
+    if (calls) return calls.send(this.#descriptor, bytes)
     try {
       return writeSync(this.#descriptor, bytes, 0, bytes.length)
     } catch {
@@ -178,10 +143,11 @@ class NodeConnection implements Connection {
     }
   }
   pause(): void {
+    this.#busyReads?.leave()
     this.#socket.pause()
   }
   resume(): void {
-    this.#socket.resume()
+    if (!this.#busyReads?.calls) this.#socket.resume()
   }
   end(): void {
     if (this.#tlsWrites) this.#tlsWrites.end()
@@ -197,21 +163,19 @@ const plainAddress = (address: string): string => (address.startsWith('::ffff:')
 
 export const nodeNetwork: Network = {
   async listen({ host, port, backlog = 511, givesRoom = false, tls }, accept): Promise<ListenerSocket> {
-    const polling = new Polling(clock, timers)
-    const accepted = (socket: Socket, reads?: DirectReads): void => accept(new NodeConnection(socket, reads, polling))
+    const listener = { polling: new Polling(clock, timers), busySockets: new BusySockets() }
+    const accepted = (socket: Socket, reads?: DirectReads): void => accept(new NodeConnection(socket, reads, listener))
     const secure =
       tls &&
       secureServer(tls, (socket) => {
-        const first = Buffer.allocUnsafeSlow(givesRoom ? firstRoomSize : 0)
-        accepted(socket, givesRoom ? readingDirectly(socket, { handler: undefined, room: () => first }) : undefined)
+        accepted(socket, givesRoom ? readingDirectly(socket, { handler: undefined, room: firstRoom }) : undefined)
       })
     const undecided = secure && tls.isOptional ? undecidedServer(secure.server, accepted) : undefined
     const server: Server =
       undecided?.server ??
       secure?.server ??
       createServer({ allowHalfOpen: false, pauseOnConnect: givesRoom }, (plain) => {
-        const first = Buffer.allocUnsafeSlow(givesRoom ? firstRoomSize : 0)
-        const reads: DirectReads = { handler: undefined, room: () => first }
+        const reads: DirectReads = { handler: undefined, room: firstRoom }
         const direct = givesRoom ? takenOver(plain, reads) : undefined
         const socket = direct ?? plain
         // Without this handler, a reset before the owner sets its own would end the process.

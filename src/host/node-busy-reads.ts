@@ -1,0 +1,117 @@
+/**
+ * Reads the busy connections of a listener with `epoll` and `recv`. Node enters JavaScript once for each read, which takes a sixth of the
+ * time of a small request. Here it does so once for all connections. Everything but plain data is left to Node: pauses, errors and the end.
+ */
+import type { Socket } from 'node:net'
+import { firstRoom, type DirectReads } from './node-direct-reads.ts'
+import { systemCalls, type ReadySet, type SystemCalls } from './system-calls.ts'
+
+/** A connection is busy after this many reads without a pause. A broker at rest does not load the library. */
+export const busyAfterReads = 64
+/** Reads of one socket in a turn, as in Node. */
+const readsMax = 32
+type View = new (memory: ArrayBufferLike, offset: number, size: number) => Buffer
+const BufferView = (Buffer as unknown as { [Symbol.species]: View })[Symbol.species]
+
+/** The busy sockets of one listener. */
+export class BusySockets {
+  readonly #sockets = new Map<number, BusyReads>()
+  /** Open only while it has sockets, because it keeps the process alive. */
+  #set: ReadySet | undefined
+  #isDue = false
+  #last: { readonly room: Buffer; readonly memory: ArrayBufferLike } | undefined
+
+  /** False if the system has no descriptor or memory left for that. */
+  add(descriptor: number, reads: BusyReads, calls: SystemCalls): boolean {
+    this.#set ??= calls.readySet(this.#signalled)
+    const isAdded = this.#set?.add(descriptor) ?? false
+    if (isAdded) this.#sockets.set(descriptor, reads)
+    else this.#closeIfEmpty()
+    return isAdded
+  }
+  /** The kernel has removed a closed socket itself, and its descriptor's number may belong to another one by now. */
+  remove(descriptor: number, reads: BusyReads, isClosed: boolean): void {
+    if (this.#sockets.get(descriptor) !== reads) return
+    this.#sockets.delete(descriptor)
+    if (!isClosed) this.#set!.remove(descriptor)
+    this.#closeIfEmpty()
+  }
+  #closeIfEmpty(): void {
+    if (this.#sockets.size > 0) return
+    this.#set?.close()
+    this.#set = undefined
+  }
+  /** `subarray` takes twice as long, because it asks native code for the memory. Most reads have the room of the one before. */
+  windowOn(room: Buffer, size: number): Buffer {
+    if (this.#last?.room !== room) this.#last = { room, memory: room.buffer }
+    return new BufferView(this.#last.memory, room.byteOffset, size)
+  }
+
+  /** The library calls this outside of Node's scope for callbacks: promises would not continue after it, and errors would be lost. */
+  readonly #signalled = (): void => {
+    if (this.#isDue) return
+    this.#isDue = true
+    setImmediate(this.#readAll)
+  }
+  readonly #readAll = (): void => {
+    this.#isDue = false
+    const set = this.#set
+    if (!set) return
+    const count = set.collect()
+    for (let index = 0; index < count; index++) this.#sockets.get(set.descriptorAt(index))?.read(set.hasOnlyDataAt(index))
+  }
+}
+
+/** Decides who reads one socket. */
+export class BusyReads {
+  /** Set while the socket is among the busy ones. */
+  calls: SystemCalls | undefined
+  readonly #socket: Socket
+  readonly #descriptor: number
+  readonly #busy: BusySockets
+  readonly #handler: (chunk: Buffer) => void
+  readonly #room: () => Buffer
+  #readsLeft = busyAfterReads
+
+  /** Takes the place of the owner's handler and room in `reads`. */
+  constructor(socket: Socket, descriptor: number, reads: DirectReads, busy: BusySockets) {
+    this.#socket = socket
+    this.#descriptor = descriptor
+    this.#busy = busy
+    this.#handler = reads.handler!
+    this.#room = reads.room as () => Buffer
+    reads.handler = (chunk) => {
+      this.#handler(chunk)
+      if (--this.#readsLeft === 0) this.#enter()
+    }
+    // Node keeps the room for its next read, however late that comes. By then the owner's room would be in use for something else.
+    reads.room = () => (this.calls ? firstRoom() : this.#room())
+    socket.once('close', () => this.leave())
+  }
+  #enter(): void {
+    const calls = this.#socket.destroyed ? undefined : systemCalls()
+    if (!calls || !this.#busy.add(this.#descriptor, this, calls)) return
+    this.calls = calls
+    this.#socket.pause()
+  }
+  /** Afterwards nobody reads the socket until it is resumed. */
+  leave(): void {
+    this.#readsLeft = busyAfterReads
+    if (!this.calls) return
+    this.calls = undefined
+    this.#busy.remove(this.#descriptor, this, this.#socket.destroyed)
+  }
+  /** Called when the socket is ready. */
+  read(hasOnlyData: boolean): void {
+    for (let reads = 0; reads < readsMax && this.calls && !this.#socket.destroyed; reads++) {
+      const room = this.#room()
+      const size = hasOnlyData ? this.calls.receive(this.#descriptor, room) : 0
+      if (size > 0) this.#handler(this.#busy.windowOn(room, size))
+      else if (reads === 0) {
+        this.leave()
+        this.#socket.resume()
+      }
+      if (size < room.length) return
+    }
+  }
+}
