@@ -47,6 +47,11 @@ export function lowOf(value: bigint): number {
   whole[0] = value
   return halves[low]
 }
+/** `Number(value)` for an int64, without a call of native code. */
+export function numberOf(value: bigint): number {
+  whole[0] = value
+  return halves[high] * 0x1_0000_0000 + (halves[low] >>> 0)
+}
 /** The int64 with these halves. */
 export function int64Of(upper: number, lower: number): bigint {
   halves[high] = upper

@@ -1,5 +1,6 @@
 /** Writes big-endian values into a buffer that grows. Large byte strings are added as pieces of their own without a copy. */
 import { writeInt32, writeInt64 } from './int64.ts'
+import { viewOf } from './views.ts'
 
 /** Smaller byte strings are copied: that costs less than one more piece for the socket. */
 const spliceMin = 2048
@@ -25,6 +26,8 @@ export interface BytesInFile {
 
 export class Writer {
   #buffer: Buffer
+  /** That of `#buffer`, from its first window on. */
+  #memory: ArrayBufferLike | undefined
   #position = 0
   /** The finished pieces before the current buffer. */
   #pieces: (Uint8Array | BytesInFile)[] = []
@@ -57,6 +60,7 @@ export class Writer {
     const grown = Buffer.allocUnsafe(Math.max(Math.min(this.#buffer.length * 2, chunkMax), kept * 2, kept + size + 64))
     this.#buffer.copy(grown, 0, this.#start, this.#position)
     this.#buffer = grown
+    this.#memory = undefined
     this.#start = 0
     this.#position = kept
   }
@@ -198,9 +202,14 @@ export class Writer {
   }
   #cut(): void {
     if (this.#position === this.#start) return
-    this.#pieces.push(this.#buffer.subarray(this.#start, this.#position))
     this.#piecesSize += this.#position - this.#start
+    this.#pieces.push(this.#window())
+  }
+  /** Hands out what was written since the last window. */
+  #window(): Buffer {
+    const start = this.#start
     this.#start = this.#position
+    return viewOf((this.#memory ??= this.#buffer.buffer), this.#buffer.byteOffset + start, this.#position - start)
   }
   /** Begins a section that will be preceded by its size as an unsigned varint. Everything in it must be copied, not added as a piece. */
   beginSized(): number {
@@ -240,6 +249,8 @@ export class Writer {
     return this.#finish() as Uint8Array[]
   }
   #finish(): (Uint8Array | BytesInFile)[] {
+    // Most messages are one piece, and a list that grows has room for seventeen.
+    if (this.#pieces.length === 0) return this.#position === this.#start ? [] : [this.#window()]
     this.#hasRanges = false
     this.#cut()
     const pieces = this.#pieces
@@ -260,10 +271,7 @@ export class Writer {
   }
   /** Returns everything written as one window on this writer's memory, which it does not overwrite. The writer can be used again. */
   take(): Buffer {
-    if (this.#pieces.length > 0) return this.toBuffer()
-    const taken = this.#buffer.subarray(this.#start, this.#position)
-    this.#start = this.#position
-    return taken
+    return this.#pieces.length > 0 ? this.toBuffer() : this.#window()
   }
   /** Returns everything written as one new buffer. */
   toBuffer(): Buffer {

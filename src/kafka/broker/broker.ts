@@ -379,9 +379,7 @@ async function startRooms(
     quotas,
     passwords,
     checkTls: (changed) => listeners.checkTls(changed),
-    get advertised() {
-      return endpoints.isAdvertised
-    },
+    isAdvertised: () => endpoints.isAdvertised,
     apis: handlers.map(({ api }) => api),
     zookeeper,
     metadata,
@@ -403,9 +401,7 @@ async function startRooms(
     transactions: transactions.coordinator,
     transactionMarkers: transactions.markers,
     transactionVerifier: transactions.verifier,
-    get fetchMaxBytes() {
-      return settings.values['fetch.max.bytes']
-    },
+    fetchMaxBytes: () => settings.values['fetch.max.bytes'],
     featureEpoch: () => controller.featureEpoch,
   }
   listeners.serve(new Dispatcher(services, handlers))

@@ -5,14 +5,16 @@ import { Waiters } from '../replication/waiters.ts'
 import { Authentication } from '../security/authentication.ts'
 import type { BrokerLogins } from '../security/broker-logins.ts'
 import { closeConnection, noAnswer, type ConnectionFacts } from './handler.ts'
-import type { Begun, Dispatcher, ResponsePieces } from './dispatch.ts'
+import type { Begun, ResponsePieces } from './begun-request.ts'
+import type { Dispatcher } from './dispatch.ts'
 import { FrameCutter, FrameRefusedError, type FrameMemory } from './frames.ts'
+import { Gathered } from './gathered.ts'
 
 /** Requests of one connection that may be in progress or waiting. Further ones stay in the socket. */
 const requestsMax = 256
 
 /** A request's place in the order of responses. */
-interface Slot {
+class Slot {
   frame: Buffer | undefined
   readonly frameSize: number
   /** Monotonic ms. */
@@ -20,12 +22,33 @@ interface Slot {
   readonly begunAt: number
   /** Only set if the response had to wait for those of earlier requests. */
   answeredAt: number | undefined
-  begun: Begun | undefined
+  readonly begun: Begun
+  /** The request behind this one, while this one is in progress. */
+  next: Slot | undefined
   /** The response that leaves together with this one, before it. */
   before: Slot | undefined
   answer: ResponsePieces | undefined
-  /** Called when the response has left the socket. */
-  sent: readonly (() => void)[]
+  readonly #late: (slot: Slot) => void
+
+  constructor(frame: Buffer, begun: Begun, receivedAt: number, begunAt: number, late: (slot: Slot) => void) {
+    this.frame = frame
+    this.frameSize = frame.length
+    this.begun = begun
+    this.receivedAt = receivedAt
+    this.begunAt = begunAt
+    this.#late = late
+  }
+  answered(): void {
+    this.#late(this)
+  }
+}
+
+/** Sends the responses of many connections together, with one look at the clock. */
+export function flushesOn({ clock, timers }: Host): Gathered<ClientConnection> {
+  return new Gathered(timers, (connections) => {
+    const now = clock.monotonic()
+    for (const connection of connections) connection.flush(now)
+  })
 }
 
 interface ConnectionOptions {
@@ -34,6 +57,7 @@ interface ConnectionOptions {
   listener: string
   frameSizeMax: number
   memory: FrameMemory
+  flushes: Gathered<ClientConnection>
   id: string
   closed: (connection: ClientConnection) => void
   /** On a listener that requires a login. */
@@ -46,12 +70,14 @@ export class ClientConnection {
   readonly #socket: Connection
   readonly #options: ConnectionOptions
   readonly #cutter: FrameCutter
-  readonly #slots: Slot[] = []
+  #first: Slot | undefined
+  #last: Slot | undefined
+  #slotCount = 0
   readonly #closeHandlers = new Waiters<() => void>()
   readonly #facts: ConnectionFacts
   /** Monotonic ms. */
   readonly #acceptedAt: number
-  #outgoing: ResponsePieces = []
+  #outgoing: ResponsePieces | undefined
   /** The last request whose response is in `#outgoing`. It leads to the others. */
   #answered: Slot | undefined
   /** When the first of them was received, monotonic ms. */
@@ -62,7 +88,7 @@ export class ClientConnection {
   #receivedAt = 0
   #isReceiving = false
   /** Called when `#outgoing` has left the socket. */
-  #sent: (() => void)[] = []
+  readonly #sent: (() => void)[] = []
   #flushing = false
   /** A handler without `inPlace` is running: the next request waits. */
   #held = false
@@ -86,13 +112,10 @@ export class ClientConnection {
       memory: options.memory,
       resume: () => this.#work(),
     })
-    const authentication = options.logins && this.#authentication(options.logins)
     this.#facts = {
       listener: options.listener,
-      authentication,
-      get principal() {
-        return authentication?.principal ?? options.principal
-      },
+      authentication: options.logins && this.#authentication(options.logins),
+      principalWithoutLogin: options.principal,
       connectionId: options.id,
       remoteAddress: socket.remoteAddress,
       localAddress: socket.localAddress,
@@ -132,7 +155,7 @@ export class ClientConnection {
   }
   /** No request is in progress. */
   get idle(): boolean {
-    return this.#slots.length === 0
+    return this.#slotCount === 0
   }
   /** Holds memory for a frame of which only a part has arrived. */
   get stalled(): boolean {
@@ -146,7 +169,7 @@ export class ClientConnection {
   end(): void {
     this.#ending = true
     this.#socket.resume()
-    if (this.#slots.length === 0) this.#socket.end()
+    if (this.#slotCount === 0) this.#socket.end()
   }
   destroy(): void {
     this.#socket.destroy()
@@ -166,7 +189,7 @@ export class ClientConnection {
 
   #work(): void {
     try {
-      while (!this.#closed && !this.#ending && !this.#held && !this.#muted && !this.#draining && this.#slots.length < requestsMax) {
+      while (!this.#closed && !this.#ending && !this.#held && !this.#muted && !this.#draining && this.#slotCount < requestsMax) {
         const frame = this.#cutter.next()
         if (!frame) break
         this.#begin(frame)
@@ -176,7 +199,7 @@ export class ClientConnection {
       this.#refuse(error)
       return
     }
-    const full = this.#held || this.#muted !== undefined || this.#draining || this.#cutter.starved || this.#slots.length >= requestsMax
+    const full = this.#held || this.#muted !== undefined || this.#draining || this.#cutter.starved || this.#slotCount >= requestsMax
     if (full === this.#paused || this.#closed || this.#ending) return
     this.#paused = full
     if (full) this.#socket.pause()
@@ -194,38 +217,30 @@ export class ClientConnection {
 
   #begin(frame: Buffer): void {
     const receivedAt = this.#receivedAt
-    const slot: Slot = {
-      frame,
-      frameSize: frame.length,
-      receivedAt,
-      // Reading the clock for each request would cost more than some requests.
-      begunAt: this.#isReceiving ? receivedAt : this.#options.host.clock.monotonic(),
-      answeredAt: undefined,
-      begun: undefined,
-      before: undefined,
-      answer: undefined,
-      sent: [],
-    }
-    this.#slots.push(slot)
+    // Reading the clock for each request would cost more than some requests.
+    const begunAt = this.#isReceiving ? receivedAt : this.#options.host.clock.monotonic()
     const { authentication } = this.#facts
-    const begun = authentication?.expectsBareMessage
-      ? bareMessage(frame, authentication)
-      : this.#options.dispatcher.begin(frame, this.#facts)
-    slot.begun = begun
-    if (begun.answer instanceof Promise) {
-      if (!begun.inPlace) this.#held = true
-      begun.answer.then((answer) => {
-        if (!begun.inPlace) this.#held = false
-        this.#release(slot, begun)
-        this.#mute(begun.throttleMs)
-        this.#settle(slot, answer)
-        this.#work()
-      })
-    } else {
-      this.#release(slot, begun)
-      this.#mute(begun.throttleMs)
-      this.#settle(slot, begun.answer)
+    let begun: Begun
+    // From here on the request is in progress, also for a handler that ends the connection.
+    this.#slotCount++
+    try {
+      begun = authentication?.expectsBareMessage ? bareMessage(frame, authentication) : this.#options.dispatcher.begin(frame, this.#facts)
+    } catch (error) {
+      this.#options.memory.release(frame.length)
+      throw error
     }
+    const slot = new Slot(frame, begun, receivedAt, begunAt, this.#late)
+    if (this.#last) this.#last.next = slot
+    else this.#first = slot
+    this.#last = slot
+    if (begun.answer !== undefined) return this.#settle(slot)
+    begun.waiter = slot
+    if (!begun.inPlace) this.#held = true
+  }
+  readonly #late = (slot: Slot): void => {
+    if (!slot.begun.inPlace) this.#held = false
+    this.#settle(slot)
+    this.#work()
   }
   /** Reads no further request for this long. Responses are sent. */
   #mute(ms: number): void {
@@ -241,56 +256,60 @@ export class ClientConnection {
     })
   }
 
-  #release(slot: Slot, begun: Begun): void {
-    const { frame } = slot
-    if (frame) begun.answered(() => this.#options.memory.reuse(frame))
+  #settle(slot: Slot): void {
+    const { begun, frame } = slot
+    const { memory } = this.#options
+    begun.answered(memory.releaseOf(frame!))
     slot.frame = undefined
-    slot.sent = begun.sent
-  }
-
-  #settle(slot: Slot, answer: ResponsePieces | typeof noAnswer | typeof closeConnection): void {
+    this.#mute(begun.throttleMs)
     if (this.#closed) return
+    const answer = begun.answer!
     if (answer === closeConnection) {
       this.#socket.destroy()
       this.#gone()
       return
     }
     slot.answer = answer === noAnswer ? [] : answer
-    if (slot !== this.#slots[0]) slot.answeredAt = this.#options.host.clock.monotonic()
-    while (this.#slots.length > 0 && this.#slots[0].answer) {
-      const done = this.#slots.shift()!
-      if (done.answer!.length > 0) {
-        if (this.#answered) done.before = this.#answered
-        else this.#oldestAt = done.receivedAt
-        this.#answered = done
-      }
-      this.#options.memory.release(done.frameSize)
-      for (const piece of done.answer!) this.#outgoing.push(piece)
-      // `#answered` must not keep the bytes alive.
-      done.answer = undefined
-      for (const then of done.sent) this.#sent.push(then)
-    }
-    if (this.#outgoing.length > 0 && !this.#flushing) {
+    if (slot !== this.#first) slot.answeredAt = this.#options.host.clock.monotonic()
+    while (this.#first?.answer) this.#takeFirst(this.#first)
+    if (this.#outgoing && !this.#flushing) {
       this.#flushing = true
-      this.#options.host.timers.afterPromises(() => this.#flush())
+      this.#options.flushes.add(this)
     }
-    if (this.#ending && this.#slots.length === 0 && !this.#flushing) this.#socket.end()
+    if (this.#ending && this.idle && !this.#flushing) this.#socket.end()
+  }
+  /** Moves the response to the outgoing ones. */
+  #takeFirst(slot: Slot): void {
+    this.#first = slot.next
+    if (!this.#first) this.#last = undefined
+    this.#slotCount--
+    const pieces = slot.answer!
+    // A slot that has reached the old generation would keep all later ones alive until the next full collection.
+    slot.next = slot.answer = undefined
+    if (pieces.length > 0) {
+      if (this.#answered) slot.before = this.#answered
+      else this.#oldestAt = slot.receivedAt
+      this.#answered = slot
+      if (!this.#outgoing) this.#outgoing = pieces
+      else for (const piece of pieces) this.#outgoing.push(piece)
+    }
+    const { sent } = slot.begun
+    if (sent.length > 0) this.#sent.push(...sent)
+    this.#options.memory.release(slot.frameSize)
   }
 
   /** Sends in one write all responses that became ready in this turn of the event loop, before the work that follows from them begins. */
-  #flush(): void {
+  flush(now: number): void {
     this.#flushing = false
     if (this.#closed) return
-    const pieces = this.#outgoing
-    const sent = this.#sent
-    this.#outgoing = []
-    if (sent.length > 0) this.#sent = []
-    this.activeAt = this.#options.host.clock.monotonic()
-    const whenSent = sent.length === 0 ? undefined : () => sent.forEach((then) => then())
+    const pieces = this.#outgoing!
+    this.#outgoing = undefined
+    this.activeAt = now
+    const whenSent = this.#sent.length === 0 ? undefined : callingAll(this.#sent.splice(0))
     const room = pieces.every(isBytes) ? this.#socket.write(pieces, whenSent) : this.#socket.writeWithRanges!(pieces, whenSent)
     this.#flushed(room)
     if (!room) this.#draining = true
-    if (this.#ending && this.#slots.length === 0) this.#socket.end()
+    if (this.#ending && this.#slotCount === 0) this.#socket.end()
     else this.#work()
   }
 
@@ -314,9 +333,9 @@ export class ClientConnection {
     if (this.#closed) return
     this.#closed = true
     this.#muted?.cancel()
-    for (const slot of this.#slots) this.#options.memory.release(slot.frameSize)
-    this.#slots.length = 0
-    this.#outgoing = []
+    for (let slot = this.#first; slot; slot = slot.next) this.#options.memory.release(slot.frameSize)
+    this.#first = this.#last = this.#outgoing = undefined
+    this.#slotCount = 0
     this.#cutter.close()
     for (const then of this.#closeHandlers) then()
     this.#closeHandlers.clear()
@@ -324,23 +343,35 @@ export class ClientConnection {
   }
 }
 
+const callingAll = (all: readonly (() => void)[]) => (): void => all.forEach((then) => then())
 const isBytes = (piece: ResponsePieces[number]): piece is Uint8Array => piece instanceof Uint8Array
 
 function took(last: Slot, flushedAt: number, sentAt: number): void {
   for (let slot: Slot | undefined = last; slot; slot = slot.before) {
     const { begun, receivedAt, begunAt, answeredAt = flushedAt } = slot
-    begun?.took({ receivedAt, begunAt, answeredAt, flushedAt, sentAt })
+    begun.took({ receivedAt, begunAt, answeredAt, flushedAt, sentAt })
   }
 }
 
 /** A login's message without a header. Its answer has none either, and a refusal closes the connection without an answer. */
 function bareMessage(frame: Buffer, authentication: Authentication): Begun {
-  const answer = async (): Promise<Uint8Array[] | typeof closeConnection> => {
-    const step = await authentication.authenticate(frame)
-    if (step.kind === 'refused') return closeConnection
-    const size = Buffer.alloc(4)
-    size.writeInt32BE(step.message.length)
-    return [size, step.message]
+  const begun: { -readonly [Name in keyof Begun]: Begun[Name] } = {
+    answer: undefined,
+    waiter: undefined,
+    inPlace: false,
+    answered: () => {},
+    took: () => {},
+    sent: [],
+    throttleMs: 0,
   }
-  return { answer: answer(), inPlace: false, answered: () => {}, took: () => {}, sent: [], throttleMs: 0 }
+  void authentication.authenticate(frame).then((step) => {
+    if (step.kind === 'refused') begun.answer = closeConnection
+    else {
+      const size = Buffer.alloc(4)
+      size.writeInt32BE(step.message.length)
+      begun.answer = [size, step.message]
+    }
+    begun.waiter!.answered()
+  })
+  return begun
 }

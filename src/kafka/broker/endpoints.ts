@@ -16,7 +16,7 @@ export function nodeFor(context: RequestContext, brokerId: number): Node | undef
   const { broker } = context
   const known = broker.metadata.brokers.get(brokerId)
   if (!known) return undefined
-  if (brokerId === broker.brokerId && !broker.advertised)
+  if (brokerId === broker.brokerId && !broker.isAdvertised())
     return { nodeId: brokerId, host: context.localAddress, port: context.localPort, rack: known.rack }
   const endpoint = known.endpoints.get(context.listener)
   return endpoint && { nodeId: brokerId, host: endpoint.host, port: endpoint.port, rack: known.rack }

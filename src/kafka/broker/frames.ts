@@ -1,6 +1,7 @@
 /** Cuts a connection's bytes into frames: int32 size, then that many bytes. Limits the size, and recognises other protocols. */
 import { BufferPool } from '../../wire/buffer-pool.ts'
 import { readInt32 } from '../../wire/int64.ts'
+import { Copies, viewOf } from '../../wire/views.ts'
 
 /** The connection has to be closed. The message is for the log. */
 export class FrameRefusedError extends Error {}
@@ -20,8 +21,8 @@ export class FrameMemory {
   readonly #pool = new BufferPool(pooledBytesMax)
   /** Receives bytes that do not belong to a large frame. All connections share it: each consumes its bytes before the next read. */
   readonly scratch = Buffer.allocUnsafeSlow(scratchSize)
-  /** Asking a buffer for its memory is a call of native code. */
-  readonly scratchMemory = this.scratch.buffer
+  /** Small frames. */
+  readonly copies = new Copies()
   #claimed = 0
   #waiting: { size: number; granted: () => void }[] = []
   constructor(bytesMax: number) {
@@ -30,13 +31,13 @@ export class FrameMemory {
   get waiting(): number {
     return this.#waiting.length
   }
-  /** A buffer for a frame. Return it with `reuse` when the frame is not in use any more, or leave it to the garbage collector. */
+  /** A buffer for a frame. Return it with `releaseOf` when the frame is not in use any more, or leave it to the garbage collector. */
   buffer(size: number): Buffer {
     return this.#pool.take(size)
   }
-  /** Allows the frame's bytes to be overwritten. Ignores frames that are not from `buffer`. */
-  reuse(frame: Buffer): void {
-    if (frame.length >= accountedMin) this.#pool.reuse(frame)
+  /** The returned function allows the frame's bytes to be overwritten. Small frames need none. */
+  releaseOf(frame: Buffer): (() => void) | undefined {
+    return frame.length >= accountedMin ? this.#pool.reuse.bind(this.#pool, frame) : undefined
   }
 
   /** Claims memory for a frame. Returns true when it is free; otherwise calls `granted` later, in the order of the claims. */
@@ -76,8 +77,11 @@ export class FrameCutter {
   /** Bytes that were received. Those from `#at` on are not processed yet. */
   #input: Buffer = nothing
   #at = 0
-  /** The input is in the scratch buffer. */
+  /** The input is valid only until `keep`. */
   #isShared = false
+  /** A copy of a shared input, which serves all small frames in it. */
+  #copy: ArrayBufferLike | undefined
+  #copyAt = 0
   /** The buffer of an incomplete frame; undefined while the input may still contain the whole frame. */
   #frame: Buffer | undefined
   #filled = 0
@@ -115,13 +119,14 @@ export class FrameCutter {
   push(chunk: Buffer): void {
     const frame = this.#frame
     if (frame && chunk.buffer === frame.buffer && chunk.byteOffset === frame.byteOffset + this.#filled) this.#filled += chunk.length
-    else if (this.#at === this.#input.length) this.#setInput(chunk, chunk.buffer === this.#memory.scratchMemory)
+    else if (this.#at === this.#input.length) this.#setInput(chunk, true)
     else this.#setInput(Buffer.concat([this.#input.subarray(this.#at), chunk]))
   }
   #setInput(input: Buffer, isShared = false): void {
     this.#input = input
     this.#at = 0
     this.#isShared = isShared
+    this.#copy = undefined
   }
   /** Copies the remaining bytes out of the scratch buffer. To be called before the next read of any connection. */
   keep(): void {
@@ -156,16 +161,7 @@ export class FrameCutter {
     const size = this.#size
     const left = this.#input.length - this.#at
     if (!this.#frame) {
-      if (left >= size) {
-        // One copy serves all small frames of a read.
-        if (this.#isShared) {
-          const own = Buffer.allocUnsafe(this.#input.length)
-          own.set(this.#input)
-          this.#input = own
-          this.#isShared = false
-        }
-        return this.#input.subarray(this.#at, (this.#at += size))
-      }
+      if (left >= size) return this.#cut(size)
       this.#frame = size >= accountedMin ? this.#memory.buffer(size) : Buffer.allocUnsafe(size)
       this.#filled = 0
     }
@@ -176,6 +172,17 @@ export class FrameCutter {
       this.#at += copied
     }
     return this.#filled === size ? frame : undefined
+  }
+  #cut(size: number): Buffer {
+    const at = this.#at
+    this.#at += size
+    if (!this.#isShared) return this.#input.subarray(at, at + size)
+    if (!this.#copy) {
+      const { copies } = this.#memory
+      this.#copyAt = copies.add(this.#input)
+      this.#copy = copies.memory
+    }
+    return viewOf(this.#copy, this.#copyAt + at, size)
   }
 
   /** Releases the memory of an incomplete frame. */

@@ -50,7 +50,7 @@ export interface RequestContext {
   onClosed(then: () => void): () => void
   /**
    * For the log of slow requests: since when the request has waited for other replicas (monotonic ms; Infinity: not at all). If a handler
-   * does not say it, all the time of its promise counts as waiting.
+   * does not say it, all the time until its answer counts as waiting.
    */
   waitedSince(this: RequestContext, since: number): void
   /** The same for a request that waited because its client had asked for it, and for how long at most. It is not slow for that. */
@@ -59,18 +59,22 @@ export interface RequestContext {
   keepFrame(): () => void
   /** Calls `then` when the response has left the socket: until then its bytes must not change. Not called when it was never written. */
   onSent(then: () => void): void
+  /** Called once by a handler that has returned `later`. The response is encoded after the current code, and must not change before. */
+  respond(this: RequestContext, answer: Answer<Fields>): void
 }
 
 /** The part of a request's context that its connection provides. */
 export type ConnectionFacts = Pick<
   RequestContext,
-  'listener' | 'authentication' | 'principal' | 'remoteAddress' | 'localAddress' | 'localPort' | 'sendsRanges' | 'connectionId' | 'onClosed'
->
+  'listener' | 'authentication' | 'remoteAddress' | 'localAddress' | 'localPort' | 'sendsRanges' | 'connectionId' | 'onClosed'
+> & { readonly principalWithoutLogin: string }
 
 /** The request has no response (Produce with acks=0). */
 export const noAnswer = Symbol('no answer')
 /** The connection is closed instead of a response (Produce with acks=0 that failed). */
 export const closeConnection = Symbol('close the connection')
+/** The handler will call `respond`. For small requests, a promise costs a tenth of the broker's work. */
+export const later = Symbol('later')
 export type Answer<S extends Fields> = Encodable<S> | typeof noAnswer | typeof closeConnection
 
 export interface Handler<Q extends Fields = Fields, S extends Fields = Fields> {
@@ -95,7 +99,7 @@ export interface Handler<Q extends Fields = Fields, S extends Fields = Fields> {
   readonly isAmongBrokers?: true
   /** The response for an error code, used when `answer` threw. */
   refuse(errorCode: number, request: Decoded<Q>, context: RequestContext): Encodable<S>
-  answer(request: Decoded<Q>, context: RequestContext): Answer<S> | Promise<Answer<S>>
+  answer(request: Decoded<Q>, context: RequestContext): Answer<S> | Promise<Answer<S>> | typeof later
 }
 
 /** Declares a handler; the compiler checks request and response against the API's schema. */

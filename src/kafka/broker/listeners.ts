@@ -4,9 +4,10 @@ import type { BrokerSettings } from '../config/broker-settings.ts'
 import type { Connection, Host, ListenerSocket, ListenerTls, TlsOptions } from '../../host/host.ts'
 import { anonymous, type BrokerLogins } from '../security/broker-logins.ts'
 import type { ConnectionQuotas } from '../security/connection-quotas.ts'
-import { ClientConnection } from './connection.ts'
+import { ClientConnection, flushesOn } from './connection.ts'
 import type { Dispatcher } from './dispatch.ts'
 import { FrameMemory } from './frames.ts'
+import type { Gathered } from './gathered.ts'
 
 export interface ListenerAddress {
   /** Name of the listener, upper case. */
@@ -58,6 +59,7 @@ const certificateDelayMs = 5
 export class Listeners {
   readonly #options: ListenersOptions
   readonly #memory: FrameMemory
+  readonly #flushes: Gathered<ClientConnection>
   #open: readonly OpenListener[] = []
   /** With the name of the listener that accepted them. */
   readonly #connections = new Map<ClientConnection, string>()
@@ -76,6 +78,7 @@ export class Listeners {
   constructor(options: ListenersOptions) {
     this.#options = options
     this.#memory = new FrameMemory(options.memoryMax)
+    this.#flushes = flushesOn(options.host)
     this.#turnedAway = new Seldom(options.host.clock)
   }
   get connectionCount(): number {
@@ -263,6 +266,7 @@ export class Listeners {
       listener,
       frameSizeMax,
       memory: this.#memory,
+      flushes: this.#flushes,
       id: `${socket.localAddress}:${socket.localPort}-${socket.remoteAddress}:${socket.remotePort}-${this.#accepted++}`,
       logins: logins?.needsLogin(listener) ? logins : undefined,
       principal,

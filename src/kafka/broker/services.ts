@@ -25,6 +25,7 @@ import type { TopicAdmin } from './topic-admin.ts'
 import type { TransactionMarkers } from './transaction-markers.ts'
 import type { TransactionVerifier } from './transaction-verifier.ts'
 
+/** It has no getters: V8 would keep its fields in a hash table, and each request reads several. */
 export interface BrokerServices {
   readonly host: Host
   /** Of the loggers of this process. */
@@ -41,7 +42,7 @@ export interface BrokerServices {
   /** Throws if a listener could not use its certificates with these settings. */
   checkTls(settings: BrokerSettings): void
   /** Whether `advertised.listeners` (or `--advertise`) names addresses. Otherwise clients receive the address that they connected to. */
-  readonly advertised: boolean
+  isAdvertised(): boolean
   /** The APIs in the table of handlers. */
   readonly apis: readonly Api[]
   readonly zookeeper: KafkaZooKeeper
@@ -64,7 +65,7 @@ export interface BrokerServices {
   readonly transactionVerifier: TransactionVerifier
   readonly topics: TopicAdmin
   /** `fetch.max.bytes` */
-  readonly fetchMaxBytes: number
+  fetchMaxBytes(): number
   /** Version of the znode `/feature`, −1 when there is none. */
   featureEpoch(): number
 }

@@ -1,6 +1,7 @@
 /**
  * The segments of one log in order. The newest one accepts appends. Decides when a new segment is due and which old ones can be deleted.
  */
+import { numberOf } from '../../wire/int64.ts'
 import { Batch } from '../records/batch.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogContext } from './log-context.ts'
@@ -45,7 +46,10 @@ export class LogSegments {
     const segment = this.active
     const { config } = this.#log
     // Records that must be compacted by then have to leave the active segment before.
-    const agedMs = config.cleanupPolicy.includes('compact') ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs
+    const agedMs =
+      config.maxCompactionLagMs < config.segmentMs && config.cleanupPolicy.includes('compact')
+        ? config.maxCompactionLagMs
+        : config.segmentMs
     const isOld = segment.size > 0 && this.#age(segment, maxTimestamp) > agedMs - segment.jitterMs
     const isFull = segment.size > config.segmentBytes - size || segment.offsetIndex.isFull || segment.timeIndex.isFull
     return (segment.size > 0 && (isOld || isFull)) || lastOffset - segment.baseOffset > offsetRangeMax
@@ -53,7 +57,7 @@ export class LogSegments {
   /** The age of the first append by the records' timestamps, or by the clock when records have none. */
   #age(segment: Segment, timestamp: bigint): number {
     const first = this.firstTimestampOf(segment)
-    if (first >= 0n && timestamp >= 0n) return Number(timestamp - first)
+    if (first >= 0n && timestamp >= 0n) return numberOf(timestamp) - numberOf(first)
     return this.#context.host.clock.now() - segment.createdMs
   }
   /** Largest timestamp of a segment's first batch; −1 if there is none. */

@@ -226,7 +226,7 @@ export class PartitionLog {
       if (outcome) return outcome
       batch.baseOffset = offset
       batch.partitionLeaderEpoch = facts.leaderEpoch
-      offset = batch.nextOffset
+      offset += batch.lastOffsetDelta + 1
       size += batchSize
     }
     if (size > this.#config.segmentBytes)
@@ -335,16 +335,18 @@ export class PartitionLog {
     whole?: Buffer,
   ): AppendOutcome {
     const firstOffset = prepared[0].batch.baseOffset
-    const lastOffset = prepared[prepared.length - 1].batch.lastOffset
+    let lastOffset = -1
     let maxTimestamp = -1n
-    let offsetOfMaxTimestamp = lastOffset
+    let offsetOfMaxTimestamp = -1
     for (const { batch } of prepared) {
       const timestamp = batch.maxTimestamp
+      lastOffset = batch.lastOffset
       if (timestamp > maxTimestamp) {
         maxTimestamp = timestamp
-        offsetOfMaxTimestamp = batch.lastOffset
+        offsetOfMaxTimestamp = lastOffset
       }
     }
+    if (offsetOfMaxTimestamp < 0) offsetOfMaxTimestamp = lastOffset
     let segment: Segment
     try {
       const needsNew = this.#segments.needsNew({ size, lastOffset, maxTimestamp })

@@ -41,7 +41,7 @@ export function prepare(given: readonly Uint8Array[], facts: AppendFacts, contex
       // Some clients send the new format in old requests. Apache's broker accepts that, too.
       return bytes[magicAt] === 2 ? prepareAll([bytes], facts, context) : prepareOld(bytes, produceVersion, context)
     }
-    const pieces = given.map(asBuffer)
+    const pieces = given.length === 1 ? [asBuffer(given[0])] : given.map(asBuffer)
     // The functions below read the head from the first piece.
     if (pieces.length > 1 && pieces[0].length < batchHeadSize) return prepareAll([Buffer.concat(pieces)], facts, context)
     return prepareAll(pieces, facts, context)
@@ -128,7 +128,7 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
   const plain = codec === 0 ? undefined : decompress(codec, joined(pieces).subarray(batchHeadSize))
   const walk = new RecordWalk()
   if (plain) walk.feed(plain)
-  else pieces.forEach((piece, index) => walk.feed(piece, index === 0 ? batchHeadSize : 0))
+  else for (let index = 0; index < pieces.length; index++) walk.feed(pieces[index], index === 0 ? batchHeadSize : 0)
   if (!walk.finish()) return refusal(codes.invalidRecord, `a batch for ${name}: ${walk.problem}`)
   if (walk.count !== recordCount)
     return refusal(codes.invalidRecord, `a batch for ${name} announces ${recordCount} records but has ${walk.count}`)
@@ -147,6 +147,7 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
   }
   let maxTimestamp: bigint
   if (logAppendTime) maxTimestamp = BigInt(now)
+  else if (walk.maxTimestampDelta === 0) maxTimestamp = batch.baseTimestamp
   else if (!walk.wide) maxTimestamp = batch.baseTimestamp + BigInt(walk.maxTimestampDelta)
   else maxTimestamp = exact().reduce((max, { timestamp }) => (timestamp > max ? timestamp : max), noTimestamp)
   if (!logAppendTime && !fromClient) maxTimestamp = batch.maxTimestamp

@@ -82,7 +82,7 @@ export class Batch {
     return lengthEnd + int32At(this.bytes, this.at + field.batchLength)
   }
   get lastOffset(): number {
-    return this.isLegacy ? this.baseOffset : this.baseOffset + int32At(this.bytes, this.at + field.lastOffsetDelta)
+    return this.baseOffset + this.lastOffsetDelta
   }
   get nextOffset(): number {
     return this.lastOffset + 1

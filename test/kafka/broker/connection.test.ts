@@ -3,7 +3,7 @@ import { silentLogger } from '../../../src/host/logger.ts'
 import { nodeHost } from '../../../src/host/node.ts'
 import type { Connection } from '../../../src/host/host.ts'
 import { Dispatcher } from '../../../src/kafka/broker/dispatch.ts'
-import { closeConnection, handler, noAnswer, type Handler } from '../../../src/kafka/broker/handler.ts'
+import { closeConnection, handler, later, noAnswer, type Handler } from '../../../src/kafka/broker/handler.ts'
 import { Listeners } from '../../../src/kafka/broker/listeners.ts'
 import type { BrokerServices } from '../../../src/kafka/broker/services.ts'
 import { SlowRequests } from '../../../src/kafka/broker/slow-requests.ts'
@@ -30,13 +30,15 @@ const heartbeat = (inPlace: boolean) =>
     inPlace,
     needs: 'nothing',
     refuse: (errorCode) => ({ errorCode }),
-    answer: ({ groupId, memberId }) => {
+    answer: ({ groupId, memberId }, context) => {
       begun.push(groupId)
       if (memberId === 'now') return { errorCode: 7 }
       if (memberId === 'fail') throw new Error('out of order')
       if (memberId === 'silent') return noAnswer
       if (memberId === 'close') return closeConnection
-      return new Promise((done) => pending.set(groupId, (errorCode) => done({ errorCode })))
+      if (memberId !== 'later') return new Promise((done) => pending.set(groupId, (errorCode) => done({ errorCode })))
+      pending.set(groupId, (errorCode) => context.respond(errorCode < 0 ? ({ errorCode: 1n } as never) : { errorCode }))
+      return later
     },
   })
 
@@ -97,6 +99,19 @@ describe('requests in order', () => {
       [2, 2],
       [3, 3],
     ])
+  })
+  test('are answered in order with and without a promise, and a response that cannot be encoded harms no other', async () => {
+    for (const [id, memberId] of ['later', '', 'later', 'later'].entries()) send(id, `group-${id}`, memberId)
+    await expect.poll(() => begun.length).toBe(4)
+    for (const [id, errorCode] of [3, -1, 1, 0].entries()) pending.get(`group-${3 - id}`)!(errorCode)
+    await expect.poll(() => answers().join(' ')).toBe('0,0 1,1 2,-1 3,3')
+  })
+  test('begin after the code that has answered an earlier one, never inside it', async () => {
+    for (let id = 0; id < 257; id++) send(id, `group-${id}`, 'later')
+    await expect.poll(() => begun.length).toBe(256)
+    pending.get('group-0')!(0)
+    expect(begun.length).toBe(256)
+    await expect.poll(() => begun.length).toBe(257)
   })
   test('a shutdown waits for requests in progress, and for nothing else', async () => {
     send(1, 'a')

@@ -46,13 +46,20 @@ function started({
     settings: { values: { 'auto.create.topics.enable': true } },
     quotas: { limits: () => false, amountMax: () => Infinity },
     fetchSessions: new FetchSessions({ slots: 0, freshId: () => 1 }),
+    fetchMaxBytes: () => 1 << 20,
     replicas: { find: () => undefined },
   } as unknown as BrokerServices
   const dispatcher = new Dispatcher(broker, [metadata, fetch] as unknown as Handler[])
   const ask = async <Q extends Fields, S extends Fields>(api: Api<Q, S>, apiVersion: number, request: Encodable<Q>) => {
     const frame = Buffer.concat(encodeRequest(api, { apiVersion, correlationId: 1, clientId: null }, request)).subarray(4)
-    const connection = { listener: 'PLAINTEXT', principal: 'User:ANONYMOUS', onClosed: () => () => {} } as unknown as ConnectionFacts
-    const answer = (await dispatcher.begin(frame, connection).answer) as Uint8Array[]
+    const connection = {
+      listener: 'PLAINTEXT',
+      principalWithoutLogin: 'User:ANONYMOUS',
+      onClosed: () => () => {},
+    } as unknown as ConnectionFacts
+    const begun = dispatcher.begin(frame, connection)
+    if (begun.answer === undefined) await new Promise<void>((answered) => (begun.waiter = { answered }))
+    const answer = begun.answer as Uint8Array[]
     return decodeResponse(api, apiVersion, Buffer.concat(answer).subarray(4)).response
   }
   const describe = async (...topics: string[]) => {

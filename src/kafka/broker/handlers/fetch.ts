@@ -62,7 +62,7 @@ export const fetch = handler({
     const isFollower = replicaId >= 0
     if (isFollower) context.exempt()
     const quotaMax = isFollower ? Infinity : broker.quotas.amountMax('consumer_byte_rate', context.quotaClient)
-    const maxBytes = Math.min(version >= wholeBatchVersionMin ? request.maxBytes : 0x7fff_ffff, broker.fetchMaxBytes, quotaMax)
+    const maxBytes = Math.min(version >= wholeBatchVersionMin ? request.maxBytes : 0x7fff_ffff, broker.fetchMaxBytes(), quotaMax)
     const isCommittedOnly = request.isolationLevel === readCommitted
     const reads = new PartitionReads(
       {

@@ -7,8 +7,8 @@ import { errorByCode, errors } from '../../protocol/errors.ts'
 import { Produce } from '../../protocol/produce.ts'
 import type { RequestOf, ResponseTo } from '../../protocol/api.ts'
 import { messagesIn } from '../../metrics/traffic.ts'
-import type { Partition, Produced } from '../../replication/partition.ts'
-import { closeConnection, handler, noAnswer, type RequestContext } from '../handler.ts'
+import { Partition, type AppendOptions, type Produced } from '../../replication/partition.ts'
+import { closeConnection, handler, later, noAnswer, type Answer, type RequestContext } from '../handler.ts'
 import { internalTopics } from '../internal-topics.ts'
 import { leaderHint, nodesOf } from '../endpoints.ts'
 
@@ -27,72 +27,87 @@ export const produce = handler({
       partitionResponses: partitionData.map(({ index }) => refusal(index, errorCode, null)),
     })),
   }),
-  answer(request, context) {
-    const { acks } = request
-    const { traffic } = context.broker
-    const results: { name: string; partitionResponses: PartitionAnswer[] }[] = []
-    let waiting = 1
-    let failed = false
-    let waitedSince = Infinity
-    let resolve: ((value: ResponseTo<typeof Produce> | typeof noAnswer | typeof closeConnection) => void) | undefined
-    const finish = () => {
-      context.countBytes('producer_byte_rate', context.requestSize)
-      context.waitedSince(waitedSince)
-      if (acks === 0) return failed ? closeConnection : noAnswer
-      return {
-        responses: results,
-        nodeEndpoints:
-          context.version >= 10 && failed
-            ? nodesOf(
-                context,
-                results.flatMap((topic) => topic.partitionResponses),
-              )
-            : [],
-      }
-    }
-    const refusedWhole = refusalForAll(request, context)
-    const keep = () => context.keepFrame()
-    for (const { name, partitionData } of request.topicData) {
-      const partitionResponses: PartitionAnswer[] = []
-      results.push({ name, partitionResponses })
-      for (const { index, records } of partitionData) {
-        const pieces = records ?? Buffer.alloc(0)
-        // The memory of the request may be in use for another one when the append is finished.
-        const counted = traffic && { bytes: pieces.length, messages: messagesIn(pieces) }
-        const place = partitionResponses.push(refusal(index, errors.unknownServerError.code, null)) - 1
-        const finished = (produced: Produced) => {
-          if (produced.errorCode !== 0) failed = true
-          if (produced.waitedSince !== undefined) waitedSince = Math.min(waitedSince, produced.waitedSince)
-          if (counted) traffic?.produced(name, counted, produced.errorCode === 0)
-          partitionResponses[place] = answerOf(index, produced)
-          if (produced.errorCode === errors.notLeaderOrFollower.code && context.version >= 10)
-            partitionResponses[place].currentLeader = leaderHint(context, name, index)
-          if (--waiting === 0) resolve?.(finish())
-        }
-        waiting++
-        const refused = refusedWhole ?? refusalFor(name, index, context)
-        if (refused) {
-          finished(refused)
-          continue
-        }
-        const partition = context.broker.replicas.find(name, index)!
-        const append = () =>
-          partition.append(
-            pieces,
-            { requiredAcks: acks, timeoutMs: request.timeoutMs, origin: 'client', produceVersion: context.version, keep },
-            finished,
-          )
-        if (request.transactionalId === null || !isTransactional(pieces)) append()
-        else
-          verify(request.transactionalId, pieces, partition, context, (errorCode) =>
-            errorCode === 0 ? append() : finished(unverified(errorCode, partition)),
-          )
-      }
-    }
-    if (--waiting === 0) return finish()
-    return new Promise((done) => (resolve = done))
-  },
+  answer: (request, context) => new Producing(request, context).begin(),
 })
+
+/** The appends of one request. */
+class Producing implements AppendOptions {
+  readonly requiredAcks: number
+  readonly timeoutMs: number
+  readonly origin = 'client'
+  readonly produceVersion: number
+  readonly keep = (): (() => void) => this.#context.keepFrame()
+  readonly #request: RequestOf<typeof Produce>
+  readonly #context: RequestContext
+  readonly #responses: { name: string; partitionResponses: PartitionAnswer[] }[]
+  /** Appends without a result, and `begin` itself. */
+  #waiting = 1
+  #hasFailed = false
+  #waitedSince: number | undefined
+
+  constructor(request: RequestOf<typeof Produce>, context: RequestContext) {
+    this.requiredAcks = request.acks
+    this.timeoutMs = request.timeoutMs
+    this.produceVersion = context.version
+    this.#request = request
+    this.#context = context
+    this.#responses = listOf(request.topicData.length)
+  }
+  begin(): Answer<typeof Produce.response.fields> | typeof later {
+    const { topicData } = this.#request
+    const refusedWhole = refusalForAll(this.#request, this.#context)
+    for (let topic = 0; topic < topicData.length; topic++) {
+      const { name, partitionData } = topicData[topic]
+      this.#responses[topic] = { name, partitionResponses: listOf(partitionData.length) }
+      for (let place = 0; place < partitionData.length; place++) this.#append(topic, place, refusedWhole)
+    }
+    return --this.#waiting === 0 ? this.#answer() : later
+  }
+  #append(topic: number, place: number, refusedWhole: Produced | undefined): void {
+    const context = this.#context
+    const { transactionalId, topicData } = this.#request
+    const { name, partitionData } = topicData[topic]
+    const { index, records } = partitionData[place]
+    const pieces = records ?? Buffer.alloc(0)
+    const { traffic } = context.broker
+    // The memory of the request may be in use for another one when the append is finished.
+    const counted = traffic && { bytes: pieces.length, messages: messagesIn(pieces) }
+    const finished = (produced: Produced): void => {
+      if (counted) traffic.produced(name, counted, produced.errorCode === 0)
+      this.#finished(topic, place, index, produced)
+    }
+    this.#waiting++
+    const partition = refusedWhole ?? partitionFor(name, index, context)
+    if (!(partition instanceof Partition)) finished(partition)
+    else if (transactionalId === null || !isTransactional(pieces)) partition.append(pieces, this, finished)
+    else
+      verify(transactionalId, pieces, partition, context, (errorCode) =>
+        errorCode === 0 ? partition.append(pieces, this, finished) : finished(unverified(errorCode, partition)),
+      )
+  }
+  #finished(topic: number, place: number, index: number, produced: Produced): void {
+    const context = this.#context
+    const { name, partitionResponses } = this.#responses[topic]
+    const answer = (partitionResponses[place] = answerOf(index, produced))
+    if (produced.errorCode !== 0) this.#hasFailed = true
+    if (produced.errorCode === errors.notLeaderOrFollower.code && context.version >= 10)
+      answer.currentLeader = leaderHint(context, name, index)
+    if (produced.waitedSince !== undefined) this.#waitedSince = Math.min(this.#waitedSince ?? Infinity, produced.waitedSince)
+    if (--this.#waiting === 0) context.respond(this.#answer())
+  }
+  #answer(): Answer<typeof Produce.response.fields> {
+    const context = this.#context
+    const responses = this.#responses
+    context.countBytes('producer_byte_rate', context.requestSize)
+    context.waitedSince(this.#waitedSince ?? Infinity)
+    if (this.requiredAcks === 0) return this.#hasFailed ? closeConnection : noAnswer
+    if (context.version < 10 || !this.#hasFailed) return { responses }
+    const answers = responses.flatMap(({ partitionResponses }) => partitionResponses)
+    return { responses, nodeEndpoints: nodesOf(context, answers) }
+  }
+}
+// oxlint-disable-next-line no-new-array -- a list that grows gets room for seventeen items
+const listOf = <Item>(length: number): Item[] => new Array<Item>(length)
 
 /** Errors of the whole request. */
 function refusalForAll({ acks, transactionalId, topicData }: RequestOf<typeof Produce>, context: RequestContext): Produced | undefined {
@@ -115,12 +130,13 @@ function refusalForAll({ acks, transactionalId, topicData }: RequestOf<typeof Pr
     return refusedAs(errors.transactionalIdAuthorizationFailed.code, `the client may not use the transactional id ${transactionalId}`)
   return undefined
 }
-/** Errors of one partition that need no look at its records. */
-function refusalFor(topic: string, index: number, context: RequestContext): Produced | undefined {
+/** The partition, or an error that needs no look at its records. */
+function partitionFor(topic: string, index: number, context: RequestContext): Partition | Produced {
   if (!context.may('WRITE', 'TOPIC', topic)) return refusedAs(errors.topicAuthorizationFailed.code, `the client may not write to ${topic}`)
   if (internalTopics.has(topic) && context.clientId !== '__admin_client')
     return refusedAs(errors.invalidTopicException.code, `${topic} is an internal topic; clients do not write to it`)
-  if (context.broker.replicas.find(topic, index)) return undefined
+  const partition = context.broker.replicas.find(topic, index)
+  if (partition) return partition
   return context.broker.metadata.partition(topic, index)
     ? refusedAs(errors.notLeaderOrFollower.code, `this broker holds no replica of ${topic}-${index}`)
     : refusedAs(errors.unknownTopicOrPartition.code, `there is no partition ${topic}-${index}`)
