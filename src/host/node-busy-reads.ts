@@ -6,8 +6,13 @@ import type { Socket } from 'node:net'
 import { firstRoom, type DirectReads } from './node-direct-reads.ts'
 import { systemCalls, type ReadySet, type SystemCalls } from './system-calls.ts'
 
-/** A connection is busy after this many reads without a pause. A broker at rest does not load the library. */
-export const busyAfterReads = 64
+/** A connection can be busy after this many reads without a pause. */
+export const busyAfterReads = 16
+/**
+ * The set makes each turn of the event loop longer, which takes about four reads to make up for. So it is used after a turn with many
+ * readers, and until the turns have few again.
+ */
+export const crowd = { readersMin: 8, sampledEveryReads: 64, readsPerTurnMin: 4, judgedEveryTurns: 256 }
 /** Reads of one socket in a turn, as in Node. */
 const readsMax = 32
 type View = new (memory: ArrayBufferLike, offset: number, size: number) => Buffer
@@ -15,11 +20,37 @@ const BufferView = (Buffer as unknown as { [Symbol.species]: View })[Symbol.spec
 
 /** The busy sockets of one listener. */
 export class BusySockets {
+  isCrowded = false
+  #readsUntilSample = crowd.sampledEveryReads
+  /** Those that Node has read in the sampled turn. */
+  #sample: Set<BusyReads> | undefined
+  /** Of the set, since it was last judged. */
+  #turns = 0
+  #reads = 0
   readonly #sockets = new Map<number, BusyReads>()
   /** Open only while it has sockets, because it keeps the process alive. */
   #set: ReadySet | undefined
   #isDue = false
   #last: { readonly room: Buffer; readonly memory: ArrayBufferLike } | undefined
+
+  /** Called for each read of Node. */
+  count(reader: BusyReads): void {
+    if (this.#sample) {
+      if (this.#sample.size === 0) setImmediate(this.#sampled)
+      this.#sample.add(reader)
+    } else if (!this.isCrowded && --this.#readsUntilSample === 0) setImmediate(() => (this.#sample = new Set()))
+  }
+  readonly #sampled = (): void => {
+    this.isCrowded = this.#sample!.size >= crowd.readersMin
+    this.#sample = undefined
+    this.#readsUntilSample = crowd.sampledEveryReads
+    this.#turns = this.#reads = 0
+  }
+  #judge(): void {
+    this.isCrowded = this.#reads >= this.#turns * crowd.readsPerTurnMin
+    this.#turns = this.#reads = 0
+    if (!this.isCrowded) for (const reads of this.#sockets.values()) reads.returnToNode()
+  }
 
   /** False if the system has no descriptor or memory left for that. */
   add(descriptor: number, reads: BusyReads, calls: SystemCalls): boolean {
@@ -59,6 +90,8 @@ export class BusySockets {
     if (!set) return
     const count = set.collect()
     for (let index = 0; index < count; index++) this.#sockets.get(set.descriptorAt(index))?.read(set.hasOnlyDataAt(index))
+    this.#reads += count
+    if (++this.#turns === crowd.judgedEveryTurns) this.#judge()
   }
 }
 
@@ -82,13 +115,16 @@ export class BusyReads {
     this.#room = reads.room as () => Buffer
     reads.handler = (chunk) => {
       this.#handler(chunk)
-      if (--this.#readsLeft === 0) this.#enter()
+      busy.count(this)
+      if (this.#readsLeft > 0) this.#readsLeft--
+      else if (busy.isCrowded) this.#enter()
     }
     // Node keeps the room for its next read, however late that comes. By then the owner's room would be in use for something else.
     reads.room = () => (this.calls ? firstRoom() : this.#room())
     socket.once('close', () => this.leave())
   }
   #enter(): void {
+    this.#readsLeft = busyAfterReads
     const calls = this.#socket.destroyed ? undefined : systemCalls()
     if (!calls || !this.#busy.add(this.#descriptor, this, calls)) return
     this.calls = calls
@@ -101,16 +137,17 @@ export class BusyReads {
     this.calls = undefined
     this.#busy.remove(this.#descriptor, this, this.#socket.destroyed)
   }
+  returnToNode(): void {
+    this.leave()
+    this.#socket.resume()
+  }
   /** Called when the socket is ready. */
   read(hasOnlyData: boolean): void {
     for (let reads = 0; reads < readsMax && this.calls && !this.#socket.destroyed; reads++) {
       const room = this.#room()
       const size = hasOnlyData ? this.calls.receive(this.#descriptor, room) : 0
       if (size > 0) this.#handler(this.#busy.windowOn(room, size))
-      else if (reads === 0) {
-        this.leave()
-        this.#socket.resume()
-      }
+      else if (reads === 0) this.returnToNode()
       if (size < room.length) return
     }
   }

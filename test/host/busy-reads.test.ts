@@ -7,7 +7,7 @@ import { connect } from 'node:net'
 import fc from 'fast-check'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Connection } from '../../src/host/host.ts'
-import { busyAfterReads } from '../../src/host/node-busy-reads.ts'
+import { busyAfterReads, crowd } from '../../src/host/node-busy-reads.ts'
 import { nodeNetwork } from '../../src/host/node-network.ts'
 import { SystemCalls } from '../../src/host/system-calls.ts'
 
@@ -31,7 +31,7 @@ async function listener() {
   let accepted!: (connection: Connection) => void
   const socket = await nodeNetwork.listen({ host: '127.0.0.1', port: 0, givesRoom: true }, (connection) => accepted(connection))
   onTestFinished(() => socket.close())
-  return async function pair() {
+  const quietPair = async () => {
     const client = connect({ host: '127.0.0.1', port: socket.port, noDelay: true }).on('error', () => {})
     const chunks: Buffer[] = []
     const owner = { size: 0, room: (): Buffer => scratch, received: (): void => {} }
@@ -54,14 +54,28 @@ async function listener() {
       while (owner.size < size) await new Promise<void>((done) => (grown = done))
     }
     const makeBusy = async (): Promise<void> => {
-      for (let count = 0; count < busyAfterReads; count++) {
+      for (let count = 0; count <= busyAfterReads; count++) {
         client.write('x')
         await until(owner.size + 1)
       }
       chunks.length = owner.size = 0
     }
-    await makeBusy()
     return { client, server, owner, closed, until, makeBusy, bytes: () => Buffer.concat(chunks) }
+  }
+  /** A crowd comes and goes first. */
+  return async ({ crowdSize = 2 * crowd.readersMin } = {}) => {
+    const others = []
+    while (others.length < crowdSize) others.push(await quietPair())
+    for (let round = 1; round <= (4 * crowd.sampledEveryReads) / crowdSize; round++) {
+      for (const { client } of others) client.write('x')
+      await Promise.all(others.map(({ until }) => until(round)))
+      await turn()
+    }
+    for (const { client } of others) client.destroy()
+    await Promise.all(others.map(({ closed }) => closed))
+    const pair = await quietPair()
+    await pair.makeBusy()
+    return pair
   }
 }
 
@@ -154,6 +168,23 @@ describe.runIf(isAvailable)('a busy connection', () => {
     await until(5)
     expect(String(bytes())).toBe('still')
   })
+  test('stays with Node if its listener has few others', async () => {
+    const readySet = vi.spyOn(SystemCalls.prototype, 'readySet')
+    await (
+      await listener()
+    )({ crowdSize: crowd.readersMin - 1 })
+    expect(readySet).not.toHaveBeenCalled()
+  })
+  test('returns to Node when the crowd has gone', async () => {
+    const { client, until } = await (await listener())()
+    const receive = vi.spyOn(SystemCalls.prototype, 'receive')
+    for (let size = 1; size <= 2 * crowd.judgedEveryTurns; size++) {
+      client.write('x')
+      await until(size)
+    }
+    expect(receive.mock.calls.length).toBeGreaterThan(0)
+    expect(receive.mock.calls.length).toBeLessThanOrEqual(crowd.judgedEveryTurns)
+  })
   test('leaves no descriptor behind', async () => {
     const pair = await listener()
     const before = epollCount()
@@ -168,19 +199,24 @@ describe.runIf(isAvailable)('a busy connection', () => {
     const program = (last: string) => `
       import { connect } from 'node:net'
       import { nodeNetwork } from '${new URL('../../dist/host/node-network.js', import.meta.url).href}'
-      let reads = 0
+      const clients = []
+      let [accepted, reads] = [0, 0]
+      const round = () => setTimeout(() => clients.forEach((client) => client.unref().write('x')), 1).unref()
       const listener = await nodeNetwork.listen({ host: '127.0.0.1', port: 0, givesRoom: true }, (server) => {
-        void listener.close()
+        let own = 0
         server.onData(() => {
-          if (++reads < ${2 * busyAfterReads}) return setTimeout(() => client.write('x'), 1).unref()
+          if (++own < 50) return ++reads % clients.length === 0 && round()
           console.log('all read')
           ${last}
         }, () => Buffer.alloc(10))
+        if (++accepted < clients.length) return
+        void listener.close()
+        round()
       })
-      const client = connect(listener.port, '127.0.0.1', () => client.unref().write('x')).setNoDelay().on('error', () => {})`
+      while (clients.length < 20) clients.push(connect(listener.port, '127.0.0.1').setNoDelay().on('error', () => {}))`
     const run = (last: string) =>
       spawnSync(process.execPath, ['--input-type=module', '-e', program(last)], { encoding: 'utf8', timeout: 20_000 })
-    expect(run('server.destroy()')).toMatchObject({ status: 0, stdout: 'all read\n' })
+    expect(run('server.destroy()')).toMatchObject({ status: 0, stdout: 'all read\n'.repeat(20) })
     expect(run("throw new Error('a bug')")).toMatchObject({ status: 1, stderr: expect.stringContaining('a bug') })
   })
 })

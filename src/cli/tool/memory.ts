@@ -1,11 +1,12 @@
-/** Sets V8's garbage collector for a server process, before its heap has grown. */
+/** Tunes V8 for a server process, before its heap has grown. */
 import { setFlagsFromString } from 'node:v8'
 
-/**
- * Received frames are outside of the heap. After every 32 MiB of them, V8 marks the heap again in many small steps. A broker's heap is
- * small, so marking it at once, when necessary, takes a few milliseconds. Measured with batches of 500 records of 1,000 bytes: 1.7 CPU
- * seconds for each GB instead of 3.7.
- */
 export function tuneForBroker(): void {
+  // Received frames are outside of the heap. After every 32 MiB of them, V8 marks the heap again in many small steps. A broker's heap is
+  // small, so marking it at once, when necessary, takes a few milliseconds. Measured with batches of 500 records of 1,000 bytes: 1.7 CPU
+  // seconds for each GB instead of 3.7.
   setFlagsFromString('--no-incremental-marking')
+  // A request passes through many small functions. Inlining more of them saves 5 % of the CPU for single records.
+  setFlagsFromString('--max-inlined-bytecode-size-cumulative=2500')
+  setFlagsFromString('--max-inlined-bytecode-size-absolute=8000')
 }
