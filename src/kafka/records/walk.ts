@@ -9,6 +9,8 @@
 
 /** The number of null keys that are listed for the response. */
 const listedMax = 100
+/** What is read without a look at the end: length, attributes, both deltas, a null key and the length of the value. */
+const usualHeadMax = 2 + 1 + 2 + 3 + 1 + 2
 
 export class RecordWalk {
   count = 0
@@ -16,12 +18,9 @@ export class RecordWalk {
   sequential = true
   minTimestampDelta = Infinity
   maxTimestampDelta = -Infinity
-  /** Index of the first record with the largest timestamp. */
-  indexOfMaxTimestamp = -1
   /** Some delta is beyond 2^53, so that it is only approximate. Decode the records for the exact values. */
   wide = false
   readonly nullKeys: number[] = []
-  hasNullKey = false
   /** The first error. */
   problem: string | undefined
   /** The incomplete record at the end of the previous piece. */
@@ -64,133 +63,122 @@ export class RecordWalk {
     return false
   }
 
-  /** A function of its own: V8 would convert the numbers to text for each record, although only errors need them. */
-  #blame(record: number, fault: string, size?: number): void {
-    this.problem = `record ${record} ${fault}${size === undefined ? '' : ` ${size} bytes`}`
-  }
-
   /** Walks through the complete records in [from, end) and returns the position of the first incomplete one. */
   #walk(b: Uint8Array, from: number, end: number): number {
     let at = from
-    let count = this.count
-    let min = this.minTimestampDelta
-    let max = this.maxTimestampDelta
-    let maxIndex = this.indexOfMaxTimestamp
-    let sequential = this.sequential
-    while (at < end) {
-      const start = at
-      // Varints of one or two bytes are read here, longer ones by `varint`.
-      let length = b[at++]
-      if (length > 0x7f) {
-        const second = at < end ? b[at] : 0xff
-        if (second < 0x80) {
-          length = (length & 0x7f) | (second << 7)
-          at++
-        } else {
-          length = varint(b, at - 1, end)
-          if (length < 0) {
-            if (end - start >= 5) this.#blame(count, 'has a malformed length')
-            at = start
-            break
-          }
-          while (b[at++] > 0x7f);
-        }
-      }
-      const size = (length >>> 1) ^ -(length & 1)
-      if (size < 6) {
-        this.#blame(count, 'announces', size)
-        break
-      }
-      const recordEnd = at + size
-      if (recordEnd > end) {
-        at = start
-        break
-      }
-      at++ // attributes, which have no meaning yet
-      let delta: number
-      const first = b[at]
-      if (first < 0x80) {
-        delta = (first >>> 1) ^ -(first & 1)
-        at++
-      } else if (b[at + 1] < 0x80) {
-        const raw = (first & 0x7f) | (b[at + 1] << 7)
-        delta = (raw >>> 1) ^ -(raw & 1)
-        at += 2
-      } else {
-        const size = varlongSize(b, at, recordEnd)
-        if (size < 0) {
-          this.#blame(count, 'has a malformed timestamp')
-          break
-        }
-        delta = varlong(b, at, size)
-        if (!Number.isSafeInteger(delta)) this.wide = true
-        at += size
-      }
-      if (delta > max) {
-        max = delta
-        maxIndex = count
-      }
-      if (delta < min) min = delta
-      let raw = b[at++]
-      if (raw > 0x7f) {
-        if (b[at] < 0x80) raw = (raw & 0x7f) | (b[at++] << 7)
-        else {
-          raw = varint(b, at - 1, recordEnd)
-          while (b[at++] > 0x7f);
-        }
-      }
-      if (raw < 0) {
-        this.#blame(count, 'has a malformed offset')
-        break
-      }
-      if (raw !== count * 2) sequential = false
-      // Key and value: a length, or −1 for null, and the bytes. A loop over the two would take a fifth longer for the whole record.
-      raw = at < recordEnd ? b[at++] : -1
-      if (raw > 0x7f) {
-        if (b[at] < 0x80) raw = (raw & 0x7f) | (b[at++] << 7)
-        else {
-          raw = varint(b, at - 1, recordEnd)
-          while (b[at++] > 0x7f);
-        }
-      }
-      if ((raw & 1) === 0) at += raw >>> 1
-      else if (raw !== 1) at = end // malformed
-      else {
-        this.hasNullKey = true
-        if (this.nullKeys.length < listedMax) this.nullKeys.push(count)
-      }
-      raw = at < recordEnd ? b[at++] : -1
-      if (raw > 0x7f) {
-        if (b[at] < 0x80) raw = (raw & 0x7f) | (b[at++] << 7)
-        else {
-          raw = varint(b, at - 1, recordEnd)
-          while (b[at++] > 0x7f);
-        }
-      }
-      if ((raw & 1) === 0) at += raw >>> 1
-      else if (raw !== 1) at = end
-      if (at < recordEnd) {
-        if (b[at] === 0) at++
-        else at = skipHeaders(b, at, recordEnd)
-      } else at = -1
-      if (at !== recordEnd) {
-        this.#blame(count, 'does not fill its', size)
-        break
-      }
-      count++
+    for (;;) {
+      at = this.#usualRecords(b, at, end)
+      const next = at < end ? this.#record(b, at, end) : at
+      if (next === at) return at
+      at = next
     }
-    this.#keep(count, min, max, maxIndex, sequential)
-    return at
   }
-  #keep(count: number, min: number, max: number, maxIndex: number, sequential: boolean): void {
+  /**
+   * Passes correct records in order whose varints are short, and stops at any other. It only saves time: `#record` has the same result.
+   * `| 0` saves V8 a check for overflow.
+   */
+  #usualRecords(b: Uint8Array, from: number, end: number): number {
+    const last = end - usualHeadMax
+    const listsNullKeys = this.nullKeys.length < listedMax
+    let count = this.count | 0
+    let min = 0x3fff
+    let max = -0x3fff
+    let start = from | 0
+    while (start < last) {
+      let at = start
+      let raw = b[at]
+      if (raw > 0x7f) {
+        raw = (raw & 0x7f) | (b[(at = (at + 1) | 0)] << 7)
+        if (raw > 0x3fff) break
+      }
+      const recordEnd = (at + 1 + (raw >> 1)) | 0
+      if ((raw & 1) === 1 || recordEnd > end) break
+      // The attributes are between the length and the timestamp.
+      raw = b[(at = (at + 2) | 0)]
+      if (raw > 0x7f) {
+        raw = (raw & 0x7f) | (b[(at = (at + 1) | 0)] << 7)
+        if (raw > 0x3fff) break
+      }
+      const delta = (raw >> 1) ^ -(raw & 1)
+      raw = b[(at = (at + 1) | 0)]
+      if (raw > 0x7f) {
+        raw = (raw & 0x7f) | (b[(at = (at + 1) | 0)] << 7)
+        if (raw > 0x3fff) raw = (raw & 0x3fff) | (b[(at = (at + 1) | 0)] << 14)
+        if (raw > 0x1f_ffff) break
+      }
+      if (raw !== count << 1) break
+      raw = b[(at = (at + 1) | 0)]
+      if (raw === 1) {
+        if (listsNullKeys) break
+      } else {
+        if (raw > 0x7f) raw = (raw & 0x7f) | (b[(at = (at + 1) | 0)] << 7)
+        at = (at + (raw >> 1)) | 0
+        if (raw > 0x3fff || (raw & 1) === 1 || at + 2 >= recordEnd) break
+      }
+      raw = b[(at = (at + 1) | 0)]
+      if (raw > 0x7f) {
+        raw = (raw & 0x7f) | (b[(at = (at + 1) | 0)] << 7)
+        if (raw > 0x3fff) break
+      }
+      if ((raw & 1) === 1) break
+      at = (at + 1 + (raw >> 1)) | 0
+      if (at >= recordEnd || (b[at] === 0 ? at + 1 : skipHeaders(b, at, recordEnd)) !== recordEnd) break
+      if (delta > max) max = delta
+      if (delta < min) min = delta
+      count = (count + 1) | 0
+      start = recordEnd
+    }
+    if (start > from) this.#timestamps(min, max)
     this.count = count
-    this.minTimestampDelta = min
-    this.maxTimestampDelta = max
-    this.indexOfMaxTimestamp = maxIndex
-    this.sequential = sequential
+    return start
+  }
+  #timestamps(min: number, max: number): void {
+    if (min < this.minTimestampDelta) this.minTimestampDelta = min
+    if (max > this.maxTimestampDelta) this.maxTimestampDelta = max
+  }
+  /** Returns the end of the record at `start`; `start` itself if it is incomplete or wrong. */
+  #record(b: Uint8Array, start: number, end: number): number {
+    const length = varint(b, start, end)
+    if (length < 0) return end - start >= 5 ? this.#blame(start, 'has a malformed length') : start
+    const size = (length >>> 1) ^ -(length & 1)
+    if (size < 6) return this.#blame(start, 'announces', size)
+    let at = behindVarint(b, start)
+    const recordEnd = at + size
+    if (recordEnd > end) return start
+    at++ // attributes, which have no meaning yet
+    const deltaSize = varlongSize(b, at, recordEnd)
+    if (deltaSize < 0) return this.#blame(start, 'has a malformed timestamp')
+    const delta = deltaSize === 1 ? (b[at] >> 1) ^ -(b[at] & 1) : varlong(b, at, deltaSize)
+    if (!Number.isSafeInteger(delta)) this.wide = true
+    this.#timestamps(delta, delta)
+    at += deltaSize
+    const offsetDelta = varint(b, at, recordEnd)
+    if (offsetDelta < 0) return this.#blame(start, 'has a malformed offset')
+    if (offsetDelta !== this.count * 2) this.sequential = false
+    at = behindVarint(b, at)
+    if (this.nullKeys.length < listedMax && varint(b, at, recordEnd) === 1) this.nullKeys.push(this.count)
+    at = behindBytes(b, behindBytes(b, at, recordEnd), recordEnd)
+    if (skipHeaders(b, at, recordEnd) !== recordEnd) return this.#blame(start, 'does not fill its', size)
+    this.count++
+    return recordEnd
+  }
+  #blame(start: number, fault: string, size?: number): number {
+    this.problem = `record ${this.count} ${fault}${size === undefined ? '' : ` ${size} bytes`}`
+    return start
   }
 }
 
+/** A varint may have more bytes than necessary. */
+function behindVarint(b: Uint8Array, from: number): number {
+  let at = from
+  while (b[at++] > 0x7f);
+  return at
+}
+/** Skips a key or a value: a length, or −1 for null, and the bytes. Returns `end` if it is malformed. */
+function behindBytes(b: Uint8Array, from: number, end: number): number {
+  const raw = varint(b, from, end)
+  return (raw & 1) === 1 && raw !== 1 ? end : behindVarint(b, from) + (raw >>> 1)
+}
 /** An unsigned varint of at most 31 bits, or −1. */
 function varint(b: Uint8Array, from: number, end: number): number {
   let value = 0

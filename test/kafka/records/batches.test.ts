@@ -62,10 +62,9 @@ test('the walk has the same result as decoding, however the bytes are split', ()
       for (let at = 0; at < batch.recordBytes.length; at += pieceSize)
         expect(walk.feed(batch.recordBytes.subarray(at, at + pieceSize))).toBe(true)
       expect(walk.finish()).toBe(true)
-      expect([walk.count, walk.sequential, walk.hasNullKey, walk.nullKeys]).toEqual([
+      expect([walk.count, walk.sequential, walk.nullKeys]).toEqual([
         given.length,
         true,
-        given.some(({ key }) => key === null),
         given.flatMap(({ key }, index) => (key === null ? [index] : [])),
       ])
       const deltas = given.map(({ timestamp }) => timestamp - given[0].timestamp)
@@ -76,6 +75,27 @@ test('the walk has the same result as decoding, however the bytes are split', ()
     }),
     { numRuns: 300 },
   )
+})
+
+test('the walk reads varints on both sides of each length, in a long batch', () => {
+  const sizes = [0, 63, 64, 8191, 8192]
+  const deltas = [0, 63, -64, 64, 8191, -8192, 8192, -9000, 9001]
+  const given = Array.from({ length: 9_000 }, (_, index) => ({
+    key: index % 7 === 0 ? null : Buffer.alloc(index % 50 === 1 ? sizes[(index >> 6) % 5] : 3, 0xff),
+    value: index % 11 === 0 ? null : Buffer.alloc(index % 50 === 2 ? sizes[(index >> 6) % 5] : 9, 0xff),
+    timestamp: 1_000_000 + deltas[index % (index < 4_500 ? 6 : 9)],
+    headers: index % 13 === 0 ? [{ key: 'h', value: null }] : [],
+  }))
+  for (const [count, bounds] of [
+    [4_500, [-8192, 8191]],
+    [9_000, [-9000, 9001]],
+  ] as const) {
+    const walk = new RecordWalk()
+    walk.feed(new Batch(encodeBatch(given.slice(0, count))).recordBytes)
+    expect([walk.finish(), walk.count, walk.sequential]).toEqual([true, count, true])
+    expect([walk.minTimestampDelta, walk.maxTimestampDelta]).toEqual(bounds)
+    expect(walk.nullKeys).toEqual(Array.from({ length: 100 }, (_, index) => index * 7))
+  }
 })
 
 test('damaged records are found by the walk, or the batch decodes as the walk has reported', () => {
