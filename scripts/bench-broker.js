@@ -29,21 +29,26 @@ import {
 } from './bench-processes.js'
 import { undisturbed } from './bench-stolen.js'
 
+const parts = ['start', 'batches', 'single']
 const {
   quick,
+  only = parts,
+  rounds,
   json: jsonFile,
   against,
   floor,
 } = optionsOf('broker', {
   quick: common.quick,
   json: common.json,
+  only: { value: parts.join(), words: parts, list: true, says: 'measure these rows' },
+  rounds: { value: 'N', number: true, says: 'runs of each maker (5, or 3 with --quick); a shared machine needs more' },
   against: { value: 'FOLDER', says: 'compare with the build in this checkout; a row that is a tenth worse is an error' },
   floor: { says: 'also measure bare sockets and files that only copy' },
 })
 if (against && !existsSync(join(against, 'dist/cli'))) refuse(`${against} has no build of Ottla; run npm run build there`)
 const libs = kafkaLibs()
 const makers = [...makersOf({}, libs), ...(against ? ['before'] : []), ...(floor ? ['floor'] : [])]
-const runs = quick ? 3 : 5
+const runs = rounds ?? (quick ? 3 : 5)
 const folder = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const processes = new Processes(folder)
 const start = (command, args) => processes.start(command, args)
@@ -172,7 +177,7 @@ async function measureRequests(maker, server, run, connections, inFlight) {
 }
 
 async function main() {
-  for (let run = 0; run < runs; run++) for (const maker of makers) await measureStart(maker, run)
+  if (only.includes('start')) for (let run = 0; run < runs; run++) for (const maker of makers) await measureStart(maker, run)
   const servers = new Map()
   for (const maker of makers) {
     const port = await freePort()
@@ -182,11 +187,15 @@ async function main() {
   const takeTurns = async (warmUps, measure) => {
     for (let run = -warmUps; run < runs; run++) for (const [maker, server] of servers) await measure(maker, server, run)
   }
-  await takeTurns(2, (maker, server, run) => measureBatches(maker, server, run, '500 × 1,000 B', 500, 1000))
-  await takeTurns(1, (maker, server, run) => measureBatches(maker, server, run, '5,000 × 100 B', 5000, 100))
-  await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 1, 1))
-  await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 64, 1))
-  await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 64, 5))
+  if (only.includes('batches')) {
+    await takeTurns(2, (maker, server, run) => measureBatches(maker, server, run, '500 × 1,000 B', 500, 1000))
+    await takeTurns(1, (maker, server, run) => measureBatches(maker, server, run, '5,000 × 100 B', 5000, 100))
+  }
+  if (only.includes('single')) {
+    await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 1, 1))
+    await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 64, 1))
+    await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 64, 5))
+  }
   for (const server of servers.values()) await server.stop()
 
   console.log(`${machine}\n\n${figures.table('one broker')}`)
