@@ -6,7 +6,7 @@ import { endWithNpm } from './tool/npm-shell.ts'
 import { outliveReaders } from './tool/until-stopped.ts'
 import { parseUpOptions } from './up/up-options.ts'
 import { shapeOf } from './up/up-shape.ts'
-import { tuneForBroker } from './tool/memory.ts'
+import { tuneForBroker } from './tool/tuning.ts'
 import { packageVersion } from './tool/version.ts'
 
 async function main([command, ...args]: readonly string[]): Promise<void> {
@@ -20,7 +20,6 @@ async function main([command, ...args]: readonly string[]): Promise<void> {
     if (options.brokers === 0 && options.coordinators === 0) return (await import('./up/search-thread.ts')).upSearch(options)
     const shape = shapeOf(options)
     if (shape === undefined) {
-      // Before the import, because V8 keeps compiled code for each set of flags.
       tuneForBroker()
       return (await import('./up/up.ts')).up(options)
     }

@@ -11,7 +11,7 @@ export const openAcl: readonly Acl[] = Object.freeze([
 
 /** count:int32=1 perms:int32=31 'world' 'anyone' */
 const openSize = 27
-const openText = '\0\0\0\x01\0\0\0\x1f\0\0\0\x05world\0\0\0\x06anyone'
+const openBytes = Buffer.from('\0\0\0\x01\0\0\0\x1f\0\0\0\x05world\0\0\0\x06anyone')
 
 /** Reads the ACL list of a request or transaction. Returns `openAcl` itself for world:anyone with all permissions. */
 export function readAcls(reader: Reader): Acl[] | null {
@@ -22,11 +22,11 @@ export function readAcls(reader: Reader): Acl[] | null {
   return AclList.read(reader).acl
 }
 function isOpenAt(bytes: Buffer, at: number): boolean {
-  for (let index = 0; index < openSize; index++) if (bytes[at + index] !== openText.charCodeAt(index)) return false
+  for (let index = 0; index < openSize; index++) if (bytes[at + index] !== openBytes[index]) return false
   return true
 }
 export function writeAcls(writer: Writer, acl: readonly Acl[] | null): void {
-  if (acl === openAcl) writer.ascii(openText)
+  if (acl === openAcl) writer.raw(openBytes)
   else AclList.write(writer, { acl: acl as Acl[] | null })
 }
 

@@ -238,7 +238,8 @@ export class ZnodeTree {
     const parentPath = parentOf(path)
     const parent = this.#nodes.get(parentPath)
     if (!parent) return failed(body.type, errorCode.noNode, path)
-    const existing = this.get(path)
+    const hash = this.#nodes.hashOf(path)
+    const existing = path === '/' ? this.get(path) : this.#nodes.get(path, hash)
     if (existing) {
       // A fuzzy snapshot already contained the znode. Its ACL may be newer than the snapshot's table, and its parent's counts may be older.
       this.#changeAcl(existing, body.acl ?? openAcl)
@@ -259,7 +260,7 @@ export class ZnodeTree {
     })
     const cversion = body.parentCVersion === -1 ? (parent.cversion + 1) | 0 : body.parentCVersion
     if (cversion > parent.cversion) this.#countCreation(parent, parentPath, cversion, zxid)
-    this.#link(node, parent, body.content ?? contentDigest(path, body.data))
+    this.#link(node, parent, body.content ?? contentDigest(path, body.data), hash)
     // Counting replaces the data of a new znode for the counts, which may lie in the counted subtree.
     const { dataLength } = node
     if (path.startsWith(reserved.quota)) this.#quotaNodeCreated(path, parentPath)
@@ -344,9 +345,9 @@ export class ZnodeTree {
     this.sessions.delete(clientId)
   }
 
-  #link(node: Znode, parent: Znode | undefined, content: number): void {
+  #link(node: Znode, parent: Znode | undefined, content: number, hash?: number): void {
     const { path } = node
-    this.#nodes.set(node)
+    this.#nodes.set(node, hash)
     parent?.addChild(node)
     this.#dataSize += path.length + node.dataLength
     node.content = content

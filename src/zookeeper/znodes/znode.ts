@@ -2,6 +2,7 @@
  * One znode. A server must be able to hold millions of them. So the numbers and small data are in slabs outside the heap (slabs.ts), and
  * the children of a znode are a list that runs through them.
  */
+import { highOf, int64Of, lowOf } from '../../wire/int64.ts'
 import type { Writer } from '../../wire/writer.ts'
 import type { Stat, StatPersisted } from '../protocol/records.ts'
 import { placedDigest } from './digest.ts'
@@ -57,15 +58,15 @@ export class Znode {
     this.#slab = slab
     this.#view = view
     this.#at = at
-    view.setBigInt64(at + czxidAt, stat.czxid)
-    view.setBigInt64(at + mzxidAt, stat.mzxid)
-    view.setBigInt64(at + pzxidAt, stat.pzxid)
+    setBigint(view, at + czxidAt, stat.czxid)
+    setBigint(view, at + mzxidAt, stat.mzxid)
+    setBigint(view, at + pzxidAt, stat.pzxid)
     setInt64(view, at + ctimeAt, stat.ctime)
     setInt64(view, at + mtimeAt, stat.mtime)
     view.setInt32(at + versionAt, stat.version)
     view.setInt32(at + cversionAt, stat.cversion)
     view.setInt32(at + aversionAt, stat.aversion)
-    view.setBigInt64(at + ownerAt, stat.ephemeralOwner)
+    setBigint(view, at + ownerAt, stat.ephemeralOwner)
     view.setInt32(at + contentAt, 0)
     view.setInt32(at + digestAt, 0)
     view.setFloat64(at + aclAt, aclId)
@@ -128,19 +129,19 @@ export class Znode {
     return view
   }
   get czxid(): bigint {
-    return this.#numbers().getBigInt64(this.#at + czxidAt)
+    return getBigint(this.#numbers(), this.#at + czxidAt)
   }
   get mzxid(): bigint {
-    return this.#numbers().getBigInt64(this.#at + mzxidAt)
+    return getBigint(this.#numbers(), this.#at + mzxidAt)
   }
   set mzxid(zxid: bigint) {
-    this.#numbers().setBigInt64(this.#at + mzxidAt, zxid)
+    setBigint(this.#numbers(), this.#at + mzxidAt, zxid)
   }
   get pzxid(): bigint {
-    return this.#numbers().getBigInt64(this.#at + pzxidAt)
+    return getBigint(this.#numbers(), this.#at + pzxidAt)
   }
   set pzxid(zxid: bigint) {
-    this.#numbers().setBigInt64(this.#at + pzxidAt, zxid)
+    setBigint(this.#numbers(), this.#at + pzxidAt, zxid)
   }
   get ctime(): number {
     return getInt64(this.#numbers(), this.#at + ctimeAt)
@@ -172,7 +173,7 @@ export class Znode {
   }
   /** The stored value: 0, a session id, or the value for a container or a TTL (owner.ts). */
   get ephemeralOwner(): bigint {
-    return this.#numbers().getBigInt64(this.#at + ownerAt)
+    return getBigint(this.#numbers(), this.#at + ownerAt)
   }
   /** Whether `ephemeralOwner` is 0, as for most znodes. Creates no bigint. */
   get isPersistent(): boolean {
@@ -340,6 +341,14 @@ export function statOf(node: Znode, shownOwner: bigint): Stat {
 
 function latin1(data: Uint8Array): string {
   return Buffer.from(data.buffer, data.byteOffset, data.length).latin1Slice(0, data.length)
+}
+/** Node 20 does not inline the methods of a DataView for bigints. */
+function getBigint(view: DataView, at: number): bigint {
+  return int64Of(view.getInt32(at), view.getInt32(at + 4))
+}
+function setBigint(view: DataView, at: number, value: bigint): void {
+  view.setInt32(at, highOf(value))
+  view.setInt32(at + 4, lowOf(value))
 }
 function getInt64(view: DataView, at: number): number {
   return view.getInt32(at) * 0x1_0000_0000 + view.getUint32(at + 4)
