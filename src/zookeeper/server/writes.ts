@@ -31,7 +31,7 @@ export class Writes implements WritePath {
   #scheduled = false
   #flushing = false
   #failed = false
-  #idle: (() => void)[] = []
+  readonly #idle: (() => void)[] = []
 
   /**
    * `onBatch` is called after each batch of answers. `onFailure` is called once, if the log cannot be written. No write is applied or
@@ -65,44 +65,52 @@ export class Writes implements WritePath {
     this.#store.append({ zxid: transaction.header.zxid, bytes: encodeTransaction(transaction, this.#writer) })
     this.#gathering.push({ transaction, whenApplied })
     if (this.#flushing) return
-    if (this.#gathering.length >= groupMin) return void this.#flush()
+    if (this.#gathering.length >= groupMin) return this.#flush()
     if (this.#scheduled) return
     this.#scheduled = true
     this.#timers.endOfTurn(() => {
       this.#scheduled = false
-      void this.#flush()
+      this.#flush()
     })
   }
   /** Resolves once every write submitted so far is answered, or the log has failed. */
   drained(): Promise<void> {
-    if (this.#failed || (!this.#flushing && this.#gathering.length === 0)) return Promise.resolve()
-    return new Promise((done) => this.#idle.push(done))
+    return this.#isIdle ? Promise.resolve() : new Promise((done) => this.#idle.push(done))
+  }
+  get #isIdle(): boolean {
+    return this.#failed || (!this.#flushing && this.#gathering.length === 0)
   }
 
-  async #flush(): Promise<void> {
-    if (this.#flushing) return
+  /** One batch at a time waits for the log. */
+  #flush(): void {
+    if (this.#flushing || this.#failed || this.#gathering.length === 0) return
     this.#flushing = true
-    try {
-      while (this.#gathering.length > 0) {
-        const batch = this.#gathering
-        this.#gathering = []
-        await this.#store.flushed()
-        for (const { transaction, whenApplied } of batch) {
-          const applied = this.#tree.apply(transaction)
-          whenApplied?.applied(applied, transaction)
-        }
-        this.#preparation.appliedUpTo(batch[batch.length - 1].transaction.header.zxid)
-        this.#store.applied(batch.length)
-        this.#onBatch(batch.length)
-      }
-    } catch (error) {
-      this.#failed = true
-      this.#onFailure(error)
-    } finally {
-      this.#flushing = false
-      const waiting = this.#idle
-      this.#idle = []
-      for (const done of waiting) done()
+    const batch = this.#gathering
+    this.#gathering = []
+    this.#store
+      .flushed()
+      .then(() => {
+        this.#flushing = false
+        // The device works on the next batch while this one is applied.
+        this.#flush()
+        if (!this.#failed) this.#apply(batch)
+      })
+      .catch((error: unknown) => {
+        if (this.#failed) return
+        this.#failed = true
+        this.#onFailure(error)
+      })
+      .finally(() => {
+        if (this.#isIdle) for (const done of this.#idle.splice(0)) done()
+      })
+  }
+  #apply(batch: readonly Submitted[]): void {
+    for (const { transaction, whenApplied } of batch) {
+      const applied = this.#tree.apply(transaction)
+      whenApplied?.applied(applied, transaction)
     }
+    this.#preparation.appliedUpTo(batch[batch.length - 1].transaction.header.zxid)
+    this.#store.applied(batch.length)
+    this.#onBatch(batch.length)
   }
 }

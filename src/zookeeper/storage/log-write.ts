@@ -180,7 +180,9 @@ export class LogWriter {
     const zeros = this.#config.forceSync && size <= smallGroupMax && end > this.#writtenTo ? Math.min(zerosSize, this.#fileSize - end) : 0
     if (zeros > 0) pieces.push(Buffer.alloc(zeros))
     this.#writtenTo = Math.max(this.#writtenTo, end, end + zeros)
-    await this.#write(file, pieces, from, size)
+    const writing = this.#write(file, pieces, from, size)
+    // Without a promise in between, the device begins before the caller does other work.
+    if (writing) await writing
     this.#position = end
     this.batchSize.add(transactions.length)
     if (this.#config.forceSync) await this.#sync(file)
@@ -222,7 +224,7 @@ export class LogWriter {
     return [into.subarray(0, at)]
   }
 
-  async #write(file: DiskFile, pieces: readonly Buffer[], position: number, size: number): Promise<void> {
+  #write(file: DiskFile, pieces: readonly Buffer[], position: number, size: number): Promise<void> | undefined {
     if (size > writeSyncMax || this.#asynchronous > 0) {
       if (this.#asynchronous > 0) this.#asynchronous--
       return file.write(pieces, position)
@@ -231,6 +233,7 @@ export class LogWriter {
     const began = clock.monotonic()
     file.writeSync(pieces, position)
     if (clock.monotonic() - began > slowWriteMs) this.#asynchronous = slowWritesKept
+    return undefined
   }
 
   async #sync(file: DiskFile): Promise<void> {
