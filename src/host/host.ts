@@ -56,6 +56,11 @@ export interface DiskFile {
   /** Writes all pieces, one after the other, from `position`. */
   write(pieces: readonly Uint8Array[], position: number): Promise<void>
   writeSync(pieces: readonly Uint8Array[], position: number): void
+  /**
+   * Allocates blocks without changing the size or the content, so that writes to them are quick. `truncate` frees those behind the end.
+   * False where that is not possible or not known to help.
+   */
+  reserve?(position: number, size: number): boolean
   /** Flushes the data to the device (fdatasync). */
   sync(): Promise<void>
   truncate(size: number): Promise<void>

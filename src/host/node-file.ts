@@ -6,6 +6,7 @@ import { systemCalls } from './system-calls.ts'
 export class NodeFile implements DiskFile {
   readonly path: string
   #fd: number
+  #isOnExt4: boolean | undefined
   constructor(path: string, fd: number) {
     this.path = path
     this.#fd = fd
@@ -72,6 +73,12 @@ export class NodeFile implements DiskFile {
       rest = withoutFirst(rest, size)
       at += size
     }
+  }
+  /** Only on ext4, where accounting for each new block takes longer than copying it. Btrfs would stop compressing the file. */
+  reserve(position: number, size: number): boolean {
+    const calls = systemCalls()
+    this.#isOnExt4 ??= calls?.isOnExt4(this.#open()) ?? false
+    return this.#isOnExt4 && calls!.reserve(this.#open(), position, size)
   }
   sync(): Promise<void> {
     return new Promise((done, failed) => fs.fdatasync(this.#open(), (error) => (error ? failed(error) : done())))

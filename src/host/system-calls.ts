@@ -17,6 +17,8 @@ const protectionNone = 0
 const mapShared = 1
 const protocolTcp = 6
 const tcpCongestion = 13
+const keepSize = 1
+const ext4Magic = 0xef53n
 const noSignal = 0x4000
 const closeOnExec = 0x8_0000
 const epoll = { add: 1, remove: 2, input: 1, peerClosed: 0x2000 }
@@ -44,6 +46,8 @@ export class SystemCalls {
   readonly #epollControl
   readonly #epollWait
   readonly #sendfile
+  readonly #fstatfs
+  readonly #fallocate
   readonly #mmap
   readonly #mincore
   readonly #munmap
@@ -60,6 +64,8 @@ export class SystemCalls {
     this.#epollControl = libc.func('int epoll_ctl(int set, int operation, int socket, void *event)')
     this.#epollWait = libc.func('int epoll_wait(int set, void *events, int count, int timeout)')
     this.#sendfile = libc.func('int64_t sendfile(int socket, int file, void *position, size_t size)')
+    this.#fstatfs = libc.func('int fstatfs(int file, void *facts)')
+    this.#fallocate = libc.func('int fallocate(int file, int mode, int64_t position, int64_t size)')
     this.#mmap = libc.func('intptr_t mmap(intptr_t at, size_t size, int protection, int flags, int file, int64_t position)')
     this.#mincore = libc.func('int mincore(intptr_t at, size_t size, void *pages)')
     this.#munmap = libc.func('int munmap(intptr_t at, size_t size)')
@@ -78,6 +84,14 @@ export class SystemCalls {
     // Only the lowest bit of each byte is defined.
     for (let index = 0; index < pages.length; index++) if ((pages[index] & 1) === 0) return false
     return isKnown
+  }
+  isOnExt4(file: number): boolean {
+    // `struct statfs` has 120 bytes and begins with the type.
+    const facts = new BigInt64Array(15)
+    return this.#fstatfs(file, facts) === 0 && facts[0] === ext4Magic
+  }
+  reserve(file: number, position: number, size: number): boolean {
+    return this.#fallocate(file, keepSize, position, size) === 0
   }
   /**
    * For a connection within this machine. BBR would space its packets with timers, which takes a third of the throughput and protects no

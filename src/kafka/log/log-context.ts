@@ -3,6 +3,7 @@ import type { Host } from '../../host/host.ts'
 import type { LargeReads } from './large-reads.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { RecentMemory } from './recent-batches.ts'
+import type { SyncWrites } from './sync-writes.ts'
 
 export interface TruncatedLog {
   readonly topic: string
@@ -17,6 +18,7 @@ export interface LogContext {
   files: OpenFiles
   recent: RecentMemory
   syncs: SyncGate
+  syncWrites: SyncWrites
   /** The small appends of a turn are joined here for one write. */
   writeBuffer: Buffer
   largeReads: LargeReads

@@ -18,7 +18,8 @@ import { ProducerState } from './producer-state.ts'
 import { RecentMemory } from './recent-batches.ts'
 import { Segment } from './segment.ts'
 import { TurnWrites } from './turn-writes.ts'
-import { syncSizeMax } from './write-queue.ts'
+import { SyncWrites } from './sync-writes.ts'
+import { smallWriteMax } from './write-queue.ts'
 
 interface LogManagerOptions extends LoadOptions {
   logDirs: readonly string[]
@@ -104,7 +105,8 @@ export class LogManager {
       files: new OpenFiles(host.disk),
       recent: new RecentMemory(),
       syncs: new SyncGate(),
-      writeBuffer: Buffer.allocUnsafeSlow(syncSizeMax),
+      syncWrites: new SyncWrites(host.clock),
+      writeBuffer: Buffer.allocUnsafeSlow(smallWriteMax),
       largeReads: new LargeReads(host.clock),
       get producerIdExpirationMs() {
         return (options.settingsNow?.() ?? options.settings)?.['producer.id.expiration.ms'] ?? producerIdExpirationMs

@@ -111,7 +111,7 @@ export class PartitionLog {
     this.#highWatermark = Math.min(Math.max(loaded.highWatermark, loaded.logStartOffset), this.#logEndOffset)
     this.#producers.replicatedTo(this.#highWatermark)
     this.#queue = new WriteQueue({
-      clock: context.host.clock,
+      syncWrites: context.syncWrites,
       bufferFor: (size) => (this.#isCopied ? Buffer.allocUnsafe(size) : context.writeBuffer.subarray(0, size)),
       written: (written) => this.#written(written),
       failed: (failure) => this.#fail('write', failure),

@@ -23,6 +23,8 @@ export interface SegmentEnd {
   last: { readonly baseOffset: number; readonly leaderEpoch: number } | undefined
 }
 
+const reservedAheadMax = 8 * 1024 * 1024
+
 export class Segment {
   readonly baseOffset: number
   directory: string
@@ -47,6 +49,7 @@ export class Segment {
   isDataSynced = false
   /** The file is longer than its batches (`preallocate`). */
   isPreallocated = false
+  #reservedTo = 0
   /** The indexes have their full length, for appends. */
   isPrepared = false
   /** Rises when the file is truncated, closed or replaced. Earlier reads in advance and ranges are then of no use. */
@@ -168,6 +171,15 @@ export class Segment {
     this.bytesSinceIndexEntry += size
     this.size += size
     this.isSynced = this.isDataSynced = false
+  }
+  /** Reserves the blocks for a write, and some for the next ones until `seal`. False if the file cannot do that. */
+  reserve(position: number, size: number): boolean {
+    const end = position + size
+    if (end <= this.#reservedTo) return true
+    const to = end + Math.min(Math.floor(end / 4), reservedAheadMax)
+    if (!this.log.file.reserve?.(position, to - position)) return false
+    this.#reservedTo = to
+    return true
   }
   writeIndexes(): void {
     this.offsetIndex.write()
@@ -328,6 +340,7 @@ export class Segment {
     const cut = this.size - found.position
     this.log.file.truncateSync(found.position)
     this.size = this.writtenSize = found.position
+    this.#reservedTo = 0
     if (this.size === 0) this.firstTimestamp = undefined
     this.bytesSinceIndexEntry = 0
     this.isSynced = this.isDataSynced = false
@@ -361,7 +374,8 @@ export class Segment {
   /** Closes the segment for appends: adds the last time index entry and trims the files. */
   seal(): void {
     if (this.size > 0) this.timeIndex.maybeAdd(this.maxTimestamp, this.offsetOfMaxTimestamp)
-    if (this.isPreallocated) this.log.file.truncateSync(this.size)
+    if (this.isPreallocated || this.#reservedTo > this.size) this.log.file.truncateSync(this.size)
+    this.#reservedTo = 0
     this.isPreallocated = false
     this.txnIndex.write()
     this.offsetIndex.trim()

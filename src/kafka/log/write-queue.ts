@@ -1,18 +1,17 @@
 /**
- * Pending writes of one log, in order. All appends of a turn are written together: small ones synchronously, which is cheaper than the
- * thread pool, large ones with an asynchronous `writev` while the next ones gather.
+ * Pending writes of one log, in order. All appends of a turn are written together: synchronously where that is quick, otherwise with an
+ * asynchronous `writev` while the next ones gather.
  */
-import type { Clock } from '../../host/host.ts'
 import type { AppendDone } from './append.ts'
 import type { Segment } from './segment.ts'
+import type { SyncWrites } from './sync-writes.ts'
 
 /** Measured: at this size a synchronous write costs about as much as one through the thread pool. */
-export const syncSizeMax = 64 * 1024
+export const smallWriteMax = 64 * 1024
+/** Into reserved blocks, larger writes are cheaper, too. One of this size takes about 2 ms. */
+const reservedWriteMax = 8 * 1024 * 1024
 /** Pieces that are smaller on average are copied into one buffer for a synchronous write, because each piece has a cost. */
 const joinedPieceMax = 4 * 1024
-/** A synchronous write that takes longer shows that the disk stalls. Writes are asynchronous for a while then. */
-const slowMs = 20
-const avoidSyncMs = 2_000
 
 interface Group {
   segment: Segment
@@ -39,14 +38,13 @@ export interface Written {
 }
 
 export class WriteQueue {
-  readonly #clock: Clock
+  readonly #syncWrites: SyncWrites
   readonly #bufferFor: (size: number) => Buffer
   readonly #written: (written: Written) => void
   /** Reports the failure and returns the error for the waiting appends. */
   readonly #failed: (failure: Error) => Error
   #groups: Group[] = []
   #writing = false
-  #avoidSyncUntil = 0
   #idle: (() => void)[] = []
   #failure: Error | undefined
 
@@ -54,17 +52,17 @@ export class WriteQueue {
    * `bufferFor` returns a buffer of this size, in which the pieces of a small write are joined. It is free again when `written` returns.
    */
   constructor({
-    clock,
+    syncWrites,
     bufferFor,
     written,
     failed,
   }: {
-    clock: Clock
+    syncWrites: SyncWrites
     bufferFor: (size: number) => Buffer
     written: (written: Written) => void
     failed: (failure: Error) => Error
   }) {
-    this.#clock = clock
+    this.#syncWrites = syncWrites
     this.#bufferFor = bufferFor
     this.#written = written
     this.#failed = failed
@@ -133,24 +131,22 @@ export class WriteQueue {
   writeAhead(): void {
     // Only the first group can qualify: writes to other segments wait behind the closing of this one.
     const group = this.#groups[0] as Group | undefined
-    if (!group || group.after || group.size === 0 || group.isInFile || this.#writing || this.#failure || !this.#isQuick(group)) return
+    if (!group || group.after || group.size === 0 || group.size > smallWriteMax || group.isInFile || this.#writing || this.#failure) return
     try {
       // A new buffer, because the shared one is used by other logs until this group's turn.
-      this.#writeSync(group, [Buffer.concat(group.pieces)])
-      group.isInFile = true
+      group.isInFile = this.#writeSync(group, [Buffer.concat(group.pieces)])
     } catch {
       // The write is repeated in its turn, where a failure is reported to the waiting appends.
     }
   }
-  /** The write is small and the disk has not stalled recently. */
-  #isQuick({ size }: Group): boolean {
-    return size <= syncSizeMax && this.#clock.monotonic() >= this.#avoidSyncUntil
-  }
-  #writeSync({ segment, position }: Group, pieces: readonly Uint8Array[]): void {
-    const begun = this.#clock.monotonic()
-    segment.log.file.writeSync(pieces, position)
-    const ended = this.#clock.monotonic()
-    if (ended - begun > slowMs) this.#avoidSyncUntil = ended + avoidSyncMs
+  /** False if the group is left to the thread pool. */
+  #writeSync(group: Group, pieces?: readonly Uint8Array[]): boolean {
+    const { segment, position, size } = group
+    const begun = size <= reservedWriteMax ? this.#syncWrites.begin() : undefined
+    if (begun === undefined || (size > smallWriteMax && !segment.reserve(position, size))) return false
+    segment.log.file.writeSync(pieces ?? this.#joined(group), position)
+    this.#syncWrites.ended(begun, size)
+    return true
   }
   write(): void {
     while (!this.#writing && this.#groups.length > 0 && !this.#failure) {
@@ -160,12 +156,12 @@ export class WriteQueue {
         if (closing) return this.#resumeAfter(closing, group, () => {})
         continue
       }
-      if (this.#isQuick(group)) {
-        try {
-          this.#writeSync(group, this.#joined(group))
-        } catch (error) {
-          return this.#fail(error as Error, group)
-        }
+      try {
+        group.isInFile = this.#writeSync(group)
+      } catch (error) {
+        return this.#fail(error as Error, group)
+      }
+      if (group.isInFile) {
         this.#finish(group)
         continue
       }
@@ -194,7 +190,7 @@ export class WriteQueue {
   /** The pieces for a synchronous write, joined if they are small. */
   #joined(group: Group): readonly Uint8Array[] {
     const { pieces, size } = group
-    if (size > pieces.length * joinedPieceMax) return pieces
+    if (size > smallWriteMax || size > pieces.length * joinedPieceMax) return pieces
     const joined = (group.joined = this.#bufferFor(size))
     let at = 0
     for (const piece of pieces) {
