@@ -90,6 +90,7 @@ export class BusySockets {
     if (!set) return
     const count = set.collect()
     for (let index = 0; index < count; index++) this.#sockets.get(set.descriptorAt(index))?.read(set.hasOnlyDataAt(index))
+    this.#last = undefined
     this.#reads += count
     if (++this.#turns === crowd.judgedEveryTurns) this.#judge()
   }

@@ -1,6 +1,7 @@
 /** System calls that Node lacks or makes slowly, through an optional library. Only for Linux on x64. */
 import { closeSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { isMainThread } from 'node:worker_threads'
 
 interface Koffi {
   load(path: null): { func(declaration: string): (...values: (number | ArrayBufferView)[]) => number }
@@ -114,8 +115,12 @@ export class SystemCalls {
   receive(socket: number, into: Uint8Array): number {
     return Math.max(0, this.#recv(socket, into, into.length, 0))
   }
-  /** Calls `signalled` in each turn of the event loop in which a socket is ready. Undefined if no descriptor is left. */
+  /**
+   * Calls `signalled` in each turn of the event loop in which a socket is ready. Undefined if no descriptor is left, and in a worker
+   * thread: the library aborts the whole process if it has to call a thread that is being terminated.
+   */
   readySet(signalled: () => void): ReadySet | undefined {
+    if (!isMainThread) return undefined
     const set = this.#epollCreate(closeOnExec)
     if (set < 0) return undefined
     const watch = this.#library.node.poll(set, signalled)

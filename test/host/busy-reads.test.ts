@@ -219,4 +219,25 @@ describe.runIf(isAvailable)('a busy connection', () => {
     expect(run('server.destroy()')).toMatchObject({ status: 0, stdout: 'all read\n'.repeat(20) })
     expect(run("throw new Error('a bug')")).toMatchObject({ status: 1, stderr: expect.stringContaining('a bug') })
   })
+  test('of a worker thread that is terminated does not end the process', () => {
+    const worker = `
+      const { parentPort } = require('node:worker_threads')
+      import('${new URL('../../dist/host/node-network.js', import.meta.url).href}').then(async ({ nodeNetwork }) => {
+        const echo = (server) => server.onData(() => server.write([Buffer.from('x')]), () => Buffer.alloc(10))
+        parentPort.postMessage((await nodeNetwork.listen({ host: '127.0.0.1', port: 0, givesRoom: true }, echo)).port)
+      })`
+    const program = `
+      const { once } = require('node:events')
+      async function round() {
+        const worker = new (require('node:worker_threads').Worker)(${JSON.stringify(worker)}, { eval: true })
+        const [port] = await once(worker, 'message')
+        const clients = Array.from({ length: 64 }, () => require('node:net').connect(port, '127.0.0.1').on('error', () => {}))
+        let answers = 0
+        for (const client of clients) client.on('data', () => (++answers === 5000 ? worker.terminate() : client.write('x'))).write('x')
+        await once(worker, 'exit')
+        for (const client of clients) client.destroy()
+      }
+      round().then(round).then(round).then(round)`
+    expect(spawnSync(process.execPath, ['-e', program], { encoding: 'utf8', timeout: 20_000 })).toMatchObject({ status: 0, stderr: '' })
+  })
 })
