@@ -6,7 +6,7 @@ const BufferView = (Buffer as unknown as { [Symbol.species]: View })[Symbol.spec
 
 export const viewOf = (memory: ArrayBufferLike, offset: number, size: number): Buffer => new BufferView(memory, offset, size)
 
-const slabSize = 32 * 1024
+const slabSize = 16 * 1024
 
 /** Copies small inputs into slabs. A window on a copy keeps its whole slab in memory. */
 export class Copies {

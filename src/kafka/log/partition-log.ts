@@ -29,7 +29,7 @@ import type { Segment } from './segment.ts'
 import { SegmentRemoval } from './segment-removal.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
 import { firstRecordAt, latestRecord, type OffsetAndTimestamp } from './time-lookup.ts'
-import { prepare, type Prepared } from './validate.ts'
+import { needsTime, prepare, type Prepared } from './validate.ts'
 import { WriteQueue, type Written } from './write-queue.ts'
 
 export type { ReadOutcome, ReadResult, ReadRequest }
@@ -216,7 +216,7 @@ export class PartitionLog {
     assert(!this.#isClosed, `${this.name} is closed`)
     const given = pieces instanceof Uint8Array ? [pieces] : pieces
     if (facts.origin === 'replication') return this.#appendReplicated(given, done)
-    const now = this.#context.host.clock.now()
+    const now = needsTime(this.#config) ? this.#context.host.clock.now() : NaN
     const prepared = prepare(given, facts, { config: this.#config, name: this.name, now })
     if (!Array.isArray(prepared)) return prepared
     let size = 0

@@ -126,20 +126,21 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
 
   // Compressed records are checked after decompression, others in place.
   const plain = codec === 0 ? undefined : decompress(codec, joined(pieces).subarray(batchHeadSize))
-  const walk = new RecordWalk()
+  const needsKeys = fromClient && config.cleanupPolicy.includes('compact')
+  const walk = needsKeys ? new RecordWalk() : new RecordWalk(0)
   if (plain) walk.feed(plain)
   else for (let index = 0; index < pieces.length; index++) walk.feed(pieces[index], index === 0 ? batchHeadSize : 0)
   if (!walk.finish()) return refusal(codes.invalidRecord, `a batch for ${name}: ${walk.problem}`)
   if (walk.count !== recordCount)
     return refusal(codes.invalidRecord, `a batch for ${name} announces ${recordCount} records but has ${walk.count}`)
 
-  const exact = (): Record[] =>
-    recordsOf(new Batch(plain ? sealBatch(plain, headOf(batch, { attributes: batch.attributes & ~attribute.codec })) : joined(pieces)))
   if (fromClient) {
-    const isCompacted = config.cleanupPolicy.includes('compact')
+    const limits = bounds(context)
     const refused = refusalFor(
-      isCompacted ? missingKeys(walk.nullKeys, name) : [],
-      logAppendTime ? [] : checkTimestamps(batch, walk, exact, context),
+      needsKeys ? missingKeys(walk.nullKeys, name) : none,
+      logAppendTime || hasGoodTimestamps(batch, walk, limits)
+        ? none
+        : wrongTimestamps(decoded(batch, pieces, plain), limits, isLogAppendTime),
     )
     if (refused) return refused
     if (logAppendTime && isLogAppendTime)
@@ -149,7 +150,7 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
   if (logAppendTime) maxTimestamp = BigInt(now)
   else if (walk.maxTimestampDelta === 0) maxTimestamp = batch.baseTimestamp
   else if (!walk.wide) maxTimestamp = batch.baseTimestamp + BigInt(walk.maxTimestampDelta)
-  else maxTimestamp = exact().reduce((max, { timestamp }) => (timestamp > max ? timestamp : max), noTimestamp)
+  else maxTimestamp = decoded(batch, pieces, plain).reduce((max, { timestamp }) => (timestamp > max ? timestamp : max), noTimestamp)
   if (!logAppendTime && !fromClient) maxTimestamp = batch.maxTimestamp
 
   if (targetCodec !== codec || !walk.sequential) {
@@ -158,13 +159,9 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
       (batch.attributes & ~(attribute.codec | attribute.logAppendTime)) | targetCodec | (logAppendTime ? attribute.logAppendTime : 0)
     const records = plain ?? joined(pieces).subarray(batchHeadSize)
     // Another codec does not change the records. They are encoded again only when their offset deltas are wrong.
-    const stored = walk.sequential
-      ? records
-      : encodeBatch(
-          exact().map((record) => ({ ...record })),
-          {},
-        ).subarray(batchHeadSize)
-    const baseTimestamp = walk.sequential || recordCount === 0 ? batch.baseTimestamp : (exact()[0]?.timestamp ?? batch.baseTimestamp)
+    const exact = walk.sequential ? undefined : decoded(batch, pieces, plain).map((record) => ({ ...record }))
+    const stored = exact ? encodeBatch(exact, {}).subarray(batchHeadSize) : records
+    const baseTimestamp = exact?.[0]?.timestamp ?? batch.baseTimestamp
     const rebuilt = sealBatch(compress(targetCodec, stored, { levels }), { ...headOf(batch, { attributes }), baseTimestamp, maxTimestamp })
     if (rebuilt.length > config.maxMessageBytes)
       return refusal(
@@ -176,6 +173,12 @@ function prepareBatch(batch: Batch, pieces: Buffer[], facts: AppendFacts, contex
   if (maxTimestamp !== batch.maxTimestamp || logAppendTime !== isLogAppendTime)
     setTimestamps(batch, pieces, { logAppendTime, maxTimestamp })
   return { batch, pieces, size }
+}
+
+const none: readonly RecordError[] = []
+/** `plain`: the records after decompression. */
+function decoded(batch: Batch, pieces: readonly Buffer[], plain: Buffer | undefined): Record[] {
+  return recordsOf(new Batch(plain ? sealBatch(plain, headOf(batch, { attributes: batch.attributes & ~attribute.codec })) : joined(pieces)))
 }
 
 function checkClientHead(batch: Batch, pieces: readonly Buffer[], facts: AppendFacts, { name }: ValidationContext): Refused | undefined {
@@ -243,30 +246,31 @@ function headOf(batch: Batch, { attributes }: { attributes: number }) {
   }
 }
 
+/** A double cannot represent Long.MAX exactly. From 2^62 on there is no limit in practice. */
+const unlimited = (ms: number): boolean => ms >= 2 ** 62
+/** Whether `prepare` looks at `now`. Reading the clock takes as long as a small batch's checksum. */
+export const needsTime = (config: LogConfig): boolean =>
+  config.messageTimestampType === 'LogAppendTime' ||
+  !unlimited(config.messageTimestampBeforeMaxMs) ||
+  !unlimited(config.messageTimestampAfterMaxMs)
 function bounds({ config, now }: ValidationContext): TimestampBounds | undefined {
   const { messageTimestampBeforeMaxMs: before, messageTimestampAfterMaxMs: after } = config
-  // A double cannot represent Long.MAX exactly. From 2^62 on there is no limit in practice.
-  const unlimited = (ms: number): boolean => ms >= 2 ** 62
   if (unlimited(before) && unlimited(after)) return undefined
   return {
     min: unlimited(before) ? -(2n ** 63n) : BigInt(now) - BigInt(before),
     max: unlimited(after) ? 2n ** 63n : BigInt(now) + BigInt(after),
   }
 }
-/** Decodes the records only if the smallest or the largest timestamp is out of bounds. */
-function checkTimestamps(batch: Batch, walk: RecordWalk, exact: () => Record[], context: ValidationContext): RecordError[] {
-  const limits = bounds(context)
-  if (!limits && !batch.isLogAppendTime) return []
-  const { isLogAppendTime, baseTimestamp } = batch
-  if (
-    limits &&
-    !isLogAppendTime &&
+/** Judges by the smallest and the largest timestamp. False: the records have to be decoded. */
+function hasGoodTimestamps(batch: Batch, walk: RecordWalk, limits: TimestampBounds | undefined): boolean {
+  if (batch.isLogAppendTime) return false
+  if (!limits) return true
+  const { baseTimestamp } = batch
+  return (
     !walk.wide &&
     baseTimestamp + BigInt(walk.minTimestampDelta) >= limits.min &&
     baseTimestamp + BigInt(walk.maxTimestampDelta) <= limits.max
   )
-    return []
-  return wrongTimestamps(exact(), limits, isLogAppendTime)
 }
 
 /** Converts a message set of Produce 0 to 2 to one batch of magic 2. */

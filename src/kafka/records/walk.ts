@@ -8,7 +8,7 @@
  */
 
 /** The number of null keys that are listed for the response. */
-const listedMax = 100
+const nullKeysListedMax = 100
 /** What is read without a look at the end: length, attributes, both deltas, a null key and the length of the value. */
 const usualHeadMax = 2 + 1 + 2 + 3 + 1 + 2
 
@@ -25,7 +25,11 @@ export class RecordWalk {
   problem: string | undefined
   /** The incomplete record at the end of the previous piece. */
   #rest: Buffer | undefined
+  readonly #listedMax: number
 
+  constructor(listedMax = nullKeysListedMax) {
+    this.#listedMax = listedMax
+  }
   /** Reads the next piece. False after an error. Only the first piece can have bytes to skip. */
   feed(bytes: Uint8Array, skipped = 0): boolean {
     if (this.problem !== undefined) return false
@@ -79,7 +83,7 @@ export class RecordWalk {
    */
   #usualRecords(b: Uint8Array, from: number, end: number): number {
     const last = end - usualHeadMax
-    const listsNullKeys = this.nullKeys.length < listedMax
+    const listsNullKeys = this.nullKeys.length < this.#listedMax
     let count = this.count | 0
     let min = 0x3fff
     let max = -0x3fff
@@ -156,7 +160,7 @@ export class RecordWalk {
     if (offsetDelta < 0) return this.#blame(start, 'has a malformed offset')
     if (offsetDelta !== this.count * 2) this.sequential = false
     at = behindVarint(b, at)
-    if (this.nullKeys.length < listedMax && varint(b, at, recordEnd) === 1) this.nullKeys.push(this.count)
+    if (this.nullKeys.length < this.#listedMax && varint(b, at, recordEnd) === 1) this.nullKeys.push(this.count)
     at = behindBytes(b, behindBytes(b, at, recordEnd), recordEnd)
     if (skipHeaders(b, at, recordEnd) !== recordEnd) return this.#blame(start, 'does not fill its', size)
     this.count++
