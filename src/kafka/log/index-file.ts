@@ -1,7 +1,7 @@
 /**
  * A file of fixed-size entries in ascending order: the base of the offset index and the time index. The file of the active segment is
- * preallocated with zeros behind its entries, and trimmed when the segment is closed. New entries stay in memory until their data is
- * written.
+ * preallocated with zeros behind its entries, and trimmed when the segment is closed. New entries stay in memory at least until their data
+ * is written.
  */
 import { CorruptFileError } from './corrupt-file-error.ts'
 import { PooledFile, type OpenFiles } from './open-files.ts'
@@ -67,6 +67,9 @@ export class IndexFile {
     this.#file.file.writeSync([this.#pending.subarray(0, this.#pendingCount * this.entrySize)], this.#written * this.entrySize)
     this.#written += this.#pendingCount
     this.#pendingCount = 0
+  }
+  writeIfMany(): void {
+    if (this.#pendingCount >= pendingEntries / 2) this.write()
   }
   /** Entry `index`, in a buffer that is valid until the next call. */
   entry(index: number): { buffer: Buffer; at: number } {

@@ -1,7 +1,7 @@
 /** The log of one partition: segments, of which the newest accepts appends. The README describes the methods. */
 import assert from 'node:assert'
 import { Seldom } from '../../host/seldom.ts'
-import { Batch } from '../records/batch.ts'
+import { Batch, noTimestamp } from '../records/batch.ts'
 import { CorruptBatchError } from '../records/corrupt-batch-error.ts'
 import { batchesIn } from '../records/decode.ts'
 import { codes, refusal, type AppendDone, type AppendFacts, type AppendOutcome, type Pieces, type Refused } from './append.ts'
@@ -238,7 +238,7 @@ export class PartitionLog {
       prepared,
       size,
       { done, keep: facts.keep, isFirst: facts.isFirst },
-      this.#config.messageTimestampType === 'LogAppendTime' ? BigInt(now) : -1n,
+      this.#config.messageTimestampType === 'LogAppendTime' ? BigInt(now) : noTimestamp,
     )
   }
   #offline(): Refused {
@@ -336,7 +336,7 @@ export class PartitionLog {
   ): AppendOutcome {
     const firstOffset = prepared[0].batch.baseOffset
     let lastOffset = -1
-    let maxTimestamp = -1n
+    let maxTimestamp = noTimestamp
     let offsetOfMaxTimestamp = -1
     for (const { batch } of prepared) {
       const timestamp = batch.maxTimestamp

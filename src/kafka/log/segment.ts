@@ -181,9 +181,15 @@ export class Segment {
     this.#reservedTo = to
     return true
   }
-  writeIndexes(): void {
-    this.offsetIndex.write()
-    this.timeIndex.write()
+  /** A busy log keeps some entries in memory, which saves many writes. Recovery rebuilds the indexes of the active segment anyway. */
+  writeIndexes(isBusy: boolean): void {
+    if (isBusy) {
+      this.offsetIndex.writeIfMany()
+      this.timeIndex.writeIfMany()
+    } else {
+      this.offsetIndex.write()
+      this.timeIndex.write()
+    }
     this.txnIndex.write()
   }
 

@@ -76,7 +76,7 @@ export class WriteQueue {
     pieces: readonly Uint8Array[],
     facts: { position: number; startOffset: number; size: number; endOffset: number; done: AppendDone; flush: boolean },
   ): void {
-    let group = this.#groups[this.#groups.length - 1] as Group | undefined
+    let group = this.#groups.at(-1)
     if (!group || group.segment !== segment || group.after || group.isInFile) {
       // Most groups have one append. `slice` allocates a list of exactly its size.
       const { position, startOffset, size, endOffset, done, flush } = facts
@@ -206,7 +206,7 @@ export class WriteQueue {
       if (group.size > 0) {
         segment.writtenSize = group.position + group.size
         segment.hint(group.startOffset, group.position)
-        segment.writeIndexes()
+        segment.writeIndexes(group.dones.length > 1)
       }
       closing = group.after?.()
     } catch (error) {
