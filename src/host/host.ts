@@ -134,7 +134,10 @@ export interface Connection {
   readonly certificate?: Buffer
   /** Bytes handed to `write` that the kernel has not accepted yet. */
   readonly bufferedSize: number
-  /** `room` returns the buffer for the next read, as in `Network.connect`. Only for connections of a listener with `givesRoom`. */
+  /**
+   * `room` returns the buffer for the next read. Only for connections of a listener with `givesRoom`. A chunk may be in another buffer, and
+   * is then valid only during the call.
+   */
   onData(handler: (chunk: Buffer) => void, room?: () => Uint8Array): void
   /** The handler runs once, with the error that ended the connection, if any. */
   onClose(handler: (error: Error | undefined) => void): void
@@ -147,6 +150,7 @@ export interface Connection {
   write(pieces: readonly Uint8Array[], sent?: () => void): boolean
   /** The same with ranges of files among the pieces. Undefined with TLS, and on a host that cannot send them. */
   readonly writeWithRanges?: (pieces: readonly (Uint8Array | FileRange)[], sent?: () => void) => boolean
+  /** On a listener with `givesRoom`, one more chunk may arrive if this is called while another connection's data is handled. */
   pause(): void
   resume(): void
   /** Sends everything written so far, then closes. */

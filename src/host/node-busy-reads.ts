@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { firstRoom, type DirectReads } from './node-direct-reads.ts'
-import { systemCalls, type ReadySet, type SystemCalls } from './system-calls.ts'
+import { readyMax, systemCalls, type ReadySet, type SystemCalls } from './system-calls.ts'
 
 /** A connection can be busy after this many reads without a pause. */
 export const busyAfterReads = 16
@@ -15,8 +15,21 @@ export const busyAfterReads = 16
 export const crowd = { readersMin: 8, sampledEveryReads: 64, readsPerTurnMin: 4, judgedEveryTurns: 256 }
 /** Reads of one socket in a turn, as in Node. */
 const readsMax = 32
+const slotSize = 2048
+
 type View = new (memory: ArrayBufferLike, offset: number, size: number) => Buffer
 const BufferView = (Buffer as unknown as { [Symbol.species]: View })[Symbol.species]
+
+/** Room for the small requests of one turn. */
+class Slots {
+  readonly #memory = new ArrayBuffer(readyMax * slotSize)
+  readonly all = Array.from({ length: readyMax }, (_, index) => this.windowOn(index, slotSize))
+
+  /** `subarray` takes twice as long. */
+  windowOn(index: number, size: number): Buffer {
+    return new BufferView(this.#memory, index * slotSize, size)
+  }
+}
 
 /** The busy sockets of one listener. */
 export class BusySockets {
@@ -31,7 +44,7 @@ export class BusySockets {
   /** Open only while it has sockets, because it keeps the process alive. */
   #set: ReadySet | undefined
   #isDue = false
-  #last: { readonly room: Buffer; readonly memory: ArrayBufferLike } | undefined
+  #slots: Slots | undefined
 
   /** Called for each read of Node. */
   count(reader: BusyReads): void {
@@ -72,12 +85,6 @@ export class BusySockets {
     this.#set?.close()
     this.#set = undefined
   }
-  /** `subarray` takes twice as long, because it asks native code for the memory. Most reads have the room of the one before. */
-  windowOn(room: Buffer, size: number): Buffer {
-    if (this.#last?.room !== room) this.#last = { room, memory: room.buffer }
-    return new BufferView(this.#last.memory, room.byteOffset, size)
-  }
-
   /** The library calls this outside of Node's scope for callbacks: promises would not continue after it, and errors would be lost. */
   readonly #signalled = (): void => {
     if (this.#isDue) return
@@ -89,8 +96,14 @@ export class BusySockets {
     const set = this.#set
     if (!set) return
     const count = set.collect()
-    for (let index = 0; index < count; index++) this.#sockets.get(set.descriptorAt(index))?.read(set.hasOnlyDataAt(index))
-    this.#last = undefined
+    const slots = (this.#slots ??= new Slots())
+    const ready: BusyReads[] = []
+    // The kernel's code and the owner's would push each other out of the processor's caches if they took turns.
+    for (let index = 0; index < count; index++) {
+      const reads = this.#sockets.get(set.descriptorAt(index))
+      if (reads?.begin(set.hasOnlyDataAt(index), slots, index)) ready.push(reads)
+    }
+    for (const reads of ready) reads.finish()
     this.#reads += count
     if (++this.#turns === crowd.judgedEveryTurns) this.#judge()
   }
@@ -106,6 +119,10 @@ export class BusyReads {
   readonly #handler: (chunk: Buffer) => void
   readonly #room: () => Buffer
   #readsLeft = busyAfterReads
+  /** From `begin` to `finish`. */
+  #chunk: Buffer | undefined
+  /** The last input did not fit a slot, so the next one is read into the owner's room at once. */
+  #isLarge = false
 
   /** Takes the place of the owner's handler and room in `reads`. */
   constructor(socket: Socket, descriptor: number, reads: DirectReads, busy: BusySockets) {
@@ -142,14 +159,29 @@ export class BusyReads {
     this.leave()
     this.#socket.resume()
   }
-  /** Called when the socket is ready. */
-  read(hasOnlyData: boolean): void {
+  /** Called when the socket is ready. Reads a small request, and returns whether `finish` has to follow. */
+  begin(hasOnlyData: boolean, slots: Slots, index: number): boolean {
+    if (this.#socket.destroyed) return false
+    if (hasOnlyData && this.#isLarge) return true
+    const size = hasOnlyData ? this.calls!.receive(this.#descriptor, slots.all[index]) : 0
+    if (size > 0) this.#chunk = slots.windowOn(index, size)
+    else this.returnToNode()
+    return size > 0
+  }
+  finish(): void {
+    const chunk = this.#chunk
+    this.#chunk = undefined
+    let total = chunk?.length ?? 0
+    if (chunk && !this.#socket.destroyed) this.#handler(chunk)
+    if (chunk && total < slotSize) return
     for (let reads = 0; reads < readsMax && this.calls && !this.#socket.destroyed; reads++) {
       const room = this.#room()
-      const size = hasOnlyData ? this.calls.receive(this.#descriptor, room) : 0
-      if (size > 0) this.#handler(this.#busy.windowOn(room, size))
-      else if (reads === 0) this.returnToNode()
-      if (size < room.length) return
+      const size = this.calls.receive(this.#descriptor, room)
+      if (size > 0) this.#handler(room.subarray(0, size))
+      total += size
+      if (size < room.length) break
     }
+    // Without any data, the next try goes through `begin`, which leaves the socket to Node.
+    this.#isLarge = total >= slotSize
   }
 }

@@ -25,7 +25,8 @@ const closeOnExec = 0x8_0000
 const epoll = { add: 1, remove: 2, input: 1, peerClosed: 0x2000 }
 /** On x64, `struct epoll_event` is packed: the events, and eight bytes for the caller. */
 const eventWords = 3
-const eventsMax = 1024
+/** Of more ready sockets, the kernel reports the others the next time. */
+export const readyMax = 128
 
 /** Sockets whose input is watched together. */
 export interface ReadySet {
@@ -124,11 +125,11 @@ export class SystemCalls {
     const set = this.#epollCreate(closeOnExec)
     if (set < 0) return undefined
     const watch = this.#library.node.poll(set, signalled)
-    const events = new Int32Array(eventsMax * eventWords)
+    const events = new Int32Array(readyMax * eventWords)
     return {
       add: (socket) => this.#epollControl(set, epoll.add, socket, Int32Array.of(epoll.input | epoll.peerClosed, socket, 0)) === 0,
       remove: (socket) => void this.#epollControl(set, epoll.remove, socket, new Int32Array(eventWords)),
-      collect: () => Math.max(0, this.#epollWait(set, events, eventsMax, 0)),
+      collect: () => Math.max(0, this.#epollWait(set, events, readyMax, 0)),
       descriptorAt: (index) => events[index * eventWords + 1],
       hasOnlyDataAt: (index) => events[index * eventWords] === epoll.input,
       close() {

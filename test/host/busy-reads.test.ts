@@ -9,7 +9,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Connection } from '../../src/host/host.ts'
 import { busyAfterReads, crowd } from '../../src/host/node-busy-reads.ts'
 import { nodeNetwork } from '../../src/host/node-network.ts'
-import { SystemCalls } from '../../src/host/system-calls.ts'
+import { readyMax, SystemCalls } from '../../src/host/system-calls.ts'
 
 const isAvailable = process.platform === 'linux' && process.arch === 'x64'
 afterEach(() => void vi.restoreAllMocks())
@@ -66,7 +66,7 @@ async function listener() {
   return async ({ crowdSize = 2 * crowd.readersMin } = {}) => {
     const others = []
     while (others.length < crowdSize) others.push(await quietPair())
-    for (let round = 1; round <= (4 * crowd.sampledEveryReads) / crowdSize; round++) {
+    for (let round = 1; crowdSize > 0 && round <= (4 * crowd.sampledEveryReads) / crowdSize; round++) {
       for (const { client } of others) client.write('x')
       await Promise.all(others.map(({ until }) => until(round)))
       await turn()
@@ -153,13 +153,40 @@ describe.runIf(isAvailable)('a busy connection', () => {
   test('receives nothing after another one has destroyed it in the same turn', async () => {
     const pair = await listener()
     const both = [await pair(), await pair()]
-    const receive = vi.spyOn(SystemCalls.prototype, 'receive')
     for (const { owner, client } of both) {
       owner.received = () => both.forEach(({ server }) => server.destroy())
       client.write('a')
     }
     await Promise.all(both.map(({ closed }) => closed))
+    expect(both[0].owner.size + both[1].owner.size).toBe(1)
+  })
+  test('does not read its descriptor after another one has destroyed it between two large requests', async () => {
+    const pair = await listener()
+    const both = [await pair(), await pair()]
+    const sendLarge = () => both.forEach(({ client }) => client.write(Buffer.alloc(3000)))
+    sendLarge()
+    await Promise.all(both.map(({ until }) => until(3000)))
+    const receive = vi.spyOn(SystemCalls.prototype, 'receive')
+    for (const { owner } of both) owner.received = () => both.forEach(({ server }) => server.destroy())
+    sendLarge()
+    await Promise.all(both.map(({ closed }) => closed))
     expect(receive).toHaveBeenCalledOnce()
+  })
+  test('receives its own bytes among more connections than one turn takes, whatever their sizes', async () => {
+    const pair = await listener()
+    const all = [await pair()]
+    while (all.length < readyMax + 20) all.push(await pair({ crowdSize: 0 }))
+    const sent = all.map((): Buffer[] => [])
+    const receive = vi.spyOn(SystemCalls.prototype, 'receive')
+    for (let round = 0; round < 12; round++) {
+      for (const [index, { client }] of all.entries()) {
+        sent[index].push(randomBytes([1, 2047, 2048, 2049, 30, 9000, 2048 + 4096][(index + round) % 7]))
+        client.write(sent[index][round])
+      }
+      await Promise.all(all.map(({ until }, index) => until(Buffer.concat(sent[index]).length)))
+    }
+    expect(all.every(({ bytes }, index) => bytes().equals(Buffer.concat(sent[index])))).toBe(true)
+    expect(new Set(receive.mock.calls.map(([descriptor]) => descriptor)).size).toBe(all.length)
   })
   test('stays with Node if no descriptor is left for the set', async () => {
     vi.spyOn(SystemCalls.prototype, 'readySet').mockReturnValue(undefined)
