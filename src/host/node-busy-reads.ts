@@ -148,7 +148,7 @@ export class BusyReads {
     this.calls = calls
     this.#socket.pause()
   }
-  /** Afterwards nobody reads the socket until it is resumed. */
+  /** Takes the socket out of the busy set and leaves it paused. `returnToNode` also lets Node read it again. */
   leave(): void {
     this.#readsLeft = busyAfterReads
     if (!this.calls) return

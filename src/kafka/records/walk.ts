@@ -215,9 +215,7 @@ function exactVarlong(b: Uint8Array, from: number, size: number): number {
 function recordSize(head: Uint8Array): number {
   const raw = varint(head, 0, head.length)
   if (raw < 0 || (raw & 1) === 1) return NaN
-  let at = 0
-  while (head[at++] > 0x7f);
-  return at + (raw >>> 1)
+  return behindVarint(head, 0) + (raw >>> 1)
 }
 /** The end of the headers, or −1. */
 function skipHeaders(b: Uint8Array, from: number, end: number): number {
@@ -225,15 +223,13 @@ function skipHeaders(b: Uint8Array, from: number, end: number): number {
   const count = varint(b, at, end)
   // Negative numbers are odd. So is −1 for a malformed one.
   if ((count & 1) === 1) return -1
-  // A length may have more bytes than necessary, so skip all of them.
-  while (b[at++] > 0x7f);
+  at = behindVarint(b, at)
   // The encoded count is twice the number of headers: one for each key and each value.
   for (let index = 0; index < count; index++) {
     const raw = varint(b, at, end)
     const isNullValue = raw === 1 && (index & 1) === 1
     if ((raw & 1) === 1 && !isNullValue) return -1
-    while (b[at++] > 0x7f);
-    at += raw >>> 1
+    at = behindVarint(b, at) + (raw >>> 1)
     if (at > end) return -1
   }
   return at
