@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { type AddressInfo, createServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { runProgram } from '../../src/cli/tool/program.ts'
 
@@ -7,7 +7,9 @@ test('a library that asks for a report does not make a server look up the names 
   await runProgram('without-a-bundle', async () => {})
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
-  const { libuv } = process.report.getReport() as { libuv: { type: string; localEndpoint?: { host: string } }[] }
+  const { port } = server.address() as AddressInfo
+  const { libuv } = process.report.getReport() as { libuv: { localEndpoint?: { host: string; port: number } | null }[] }
   server.close()
-  expect(libuv.filter(({ type }) => type === 'tcp').map(({ localEndpoint }) => localEndpoint?.host)).toEqual(['127.0.0.1'])
+  // The report also lists the sockets of test files that ran in this process before.
+  expect(libuv.map(({ localEndpoint }) => localEndpoint).find((endpoint) => endpoint?.port === port)?.host).toBe('127.0.0.1')
 })
