@@ -20,8 +20,7 @@ const configurations = readFileSync(new URL('configurations.jsonl', import.meta.
   .trim()
   .split('\n')
   .map((line) => JSON.parse(line) as Configuration)
-const io = liveIo(temporaryFolder())
-const load = (text: string) => new RunningPipeline(parsePipeline([{ file: 'a.conf', text }]), io)
+const load = (text: string) => new RunningPipeline(parsePipeline([{ file: 'a.conf', text }]), liveIo(temporaryFolder()))
 
 describe.each(configurations.map((one) => [one.about, one] as const))('%s', (_, { text, events, out }) => {
   test('has the same result as in Logstash', () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { glob } from 'tinyglobby'
-import { afterAll, afterEach } from 'vitest'
+import { onTestFinished } from 'vitest'
 import { silentLogger } from '../../src/host/logger.ts'
 import { nodeDatagrams } from '../../src/host/node-datagrams.ts'
 import { nodeHttpListener } from '../../src/host/node-http-server.ts'
@@ -19,18 +19,10 @@ import { RunningPipeline, type PipelineOptions } from '../../src/processor/pipel
 import type { PluginIo } from '../../src/processor/plugin-io.ts'
 import { contextWith } from './bench.ts'
 
-const folders: string[] = []
-const running: Live[] = []
-afterEach(async () => {
-  for (const one of running.splice(0)) await one.stop()
-})
-afterAll(() => {
-  for (const folder of folders) rmSync(folder, { recursive: true, force: true })
-})
-
+/** Removed at the end of the test. */
 export function temporaryFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-processor-'))
-  folders.push(folder)
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   return folder
 }
 export const port = (): Promise<number> => freePort('127.0.0.1', new Set())
@@ -89,6 +81,6 @@ export function start(config: string, { io = liveIo(temporaryFolder()), ...optio
       await ended.catch(() => {})
     },
   }
-  running.push(live)
+  onTestFinished(() => live.stop())
   return live
 }

@@ -1,5 +1,5 @@
 /** A broker on a real socket whose responses the test defines, to test the client with errors, silence and invalid data. */
-import { afterEach } from 'vitest'
+import { onTestFinished } from 'vitest'
 import { silentLogger } from '../../../src/host/logger.ts'
 import { nodeHost } from '../../../src/host/node.ts'
 import type { Connection } from '../../../src/host/host.ts'
@@ -20,11 +20,6 @@ export interface Asked {
 /** A response, `silence`, or bytes that are sent unchanged. */
 export type Reaction = Record<string, unknown> | 'silence' | Buffer
 export type Handlers = { [apiName: string]: (requested: Asked) => Reaction | Promise<Reaction> }
-
-const running: (() => Promise<void>)[] = []
-afterEach(async () => {
-  for (const stop of running.splice(0)) await stop()
-})
 
 export class FakeBroker {
   readonly port: number
@@ -81,7 +76,7 @@ export async function fakeBroker(handlers: Handlers, ranges: { [apiName: string]
   })
   broker = new FakeBroker(listener.port)
   const { connections } = broker
-  running.push(async () => {
+  onTestFinished(async () => {
     for (const connection of connections) connection.destroy()
     await listener.close()
   })
