@@ -11,31 +11,35 @@ const runs = {
   compaction: async () => (await import('../dist/simulation/compaction-run.js')).runCompaction,
   logs: async () => (await import('../dist/simulation/log-run.js')).runLogs,
 }
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    seed: { type: 'string' },
-    trace: { type: 'boolean' },
-    minutes: { type: 'string' },
-    from: { type: 'string' },
-    seconds: { type: 'string' },
-    scenario: { type: 'string' },
-  },
-})
-const usage = `simulate [${Object.keys(runs).join('|')}] --seed N [--trace] [--seconds N] [--scenario NAME]\nsoak [${Object.keys(runs).join('|')}] --minutes N [--from SEED] [--seconds N] [--scenario NAME]`
+const choice = `[${Object.keys(runs).join('|')}]`
+const usage = `Usage: npm run simulate -- ${choice} --seed N [--trace] [--seconds N] [--scenario NAME]
+       npm run soak -- ${choice} --minutes N [--from SEED] [--seconds N] [--scenario NAME]`
+function refuse(reason) {
+  console.error(`${reason}\n${usage}`)
+  process.exit(2)
+}
+function commandLine() {
+  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }]
+  const options = { seed: text, trace: flag, minutes: text, from: text, seconds: text, scenario: text, help: flag }
+  try {
+    return parseArgs({ allowPositionals: true, options })
+  } catch (error) {
+    return refuse(error.message)
+  }
+}
+const { values, positionals } = commandLine()
+if (values.help) {
+  console.log(usage)
+  process.exit(0)
+}
 const number = (name) => {
   if (values[name] === undefined) return undefined
   const value = Number(values[name])
-  if (Number.isFinite(value) && value >= 0) return value
-  console.error(`--${name} needs a number, not ${values[name]}\n${usage}`)
-  process.exit(2)
+  return Number.isFinite(value) && value >= 0 ? value : refuse(`--${name} needs a number, not ${values[name]}`)
 }
 const unknown = positionals.find((name) => !(name in runs))
-if (unknown !== undefined || (values.seed === undefined) === (values.minutes === undefined)) {
-  if (unknown !== undefined) console.error(`there is no run called '${unknown}'`)
-  console.error(usage)
-  process.exit(2)
-}
+if (unknown !== undefined) refuse(`there is no run called '${unknown}'`)
+if ((values.seed === undefined) === (values.minutes === undefined)) refuse('give either --seed or --minutes')
 const names = positionals.length > 0 ? positionals : Object.keys(runs)
 const seconds = number('seconds')
 const given = { ...(seconds === undefined ? {} : { faultyMs: seconds * 1000 }), scenario: values.scenario }
