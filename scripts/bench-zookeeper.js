@@ -22,6 +22,9 @@ const options = optionsOf('zookeeper', {
 const { quick, json: jsonFile, only, rounds = quick ? 1 : 3 } = options
 const ms = quick ? 700 : 1000
 const warmMs = quick ? 200 : 250
+const latencyTurnMs = 100
+/** The slowest hundredth needs some thousand samples. */
+const latencyTurnCount = quick ? 4 : 30
 const znodes = 1000
 const inFlight = 100
 const folder = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
@@ -120,18 +123,31 @@ async function throughput(ensemble, kind, count, name, { record = true, duration
   }
   await Promise.all(clients.map((client) => client.close()))
 }
-async function latency(ensemble, port, kind, name, { record = true } = {}) {
-  const client = await Client.open(port)
-  const from = createdFrom
-  const took = await sequential(client, loads[kind](0, from), quick ? 400 : 700)
-  createdFrom += took.length
-  if (record) {
-    note(`${name}, p50`, ensemble.maker, 'ms', took[Math.floor(took.length * 0.5)], { isLessBetter: true })
-    note(`${name}, p99`, ensemble.maker, 'ms', took[Math.floor(took.length * 0.99)], { isLessBetter: true })
+/** The delays of a disk and of a virtual machine come in bursts. With short turns, both makers meet the same ones. */
+async function latency(ensembles, kind, name, { isAtLeader, turnCount, record = true }) {
+  const sides = {}
+  for (const maker of makers) {
+    const leader = await ensembles[maker].leader()
+    const { port } = isAtLeader ? leader : ensembles[maker].servers.find((one) => one !== leader)
+    sides[maker] = { client: await Client.open(port), took: [] }
   }
-  if (kind === 'create') await pipeline([client], loads.delete(0, from), { count: took.length })
-  check([client], name)
-  await client.close()
+  const from = createdFrom
+  for (let turn = 0; turn < turnCount; turn++)
+    for (const maker of turns(turn)) {
+      const side = sides[maker]
+      side.took = side.took.concat(await sequential(side.client, loads[kind](0, from + side.took.length), latencyTurnMs))
+    }
+  for (const [maker, { client, took }] of Object.entries(sides)) {
+    createdFrom = Math.max(createdFrom, from + took.length)
+    took.sort((a, b) => a - b)
+    if (record) {
+      note(`${name}, p50`, maker, 'ms', took[Math.floor(took.length * 0.5)], { isLessBetter: true })
+      note(`${name}, p99`, maker, 'ms', took[Math.floor(took.length * 0.99)], { isLessBetter: true })
+    }
+    if (kind === 'create') await pipeline([client], loads.delete(0, from), { count: took.length })
+    check([client], name)
+    await client.close()
+  }
 }
 
 async function measure(size, ensembles) {
@@ -140,9 +156,7 @@ async function measure(size, ensembles) {
   const kinds = size === 1 ? ['create', 'set', 'get'] : ['create', 'set', 'get', 'mix']
   // The compilers of both makers optimize every path before the first measurement.
   for (const maker of makers)
-    for (const kind of kinds)
-      if (isWanted(`${where}, ${names[kind]}`))
-        await throughput(ensembles[maker], kind, 8, 'warm-up', { record: false, duration: quick ? 1000 : 2000 })
+    for (const kind of kinds) await throughput(ensembles[maker], kind, 8, 'warm-up', { record: false, duration: quick ? 1000 : 2000 })
   for (const kind of kinds)
     for (const count of [1, 8, 32]) {
       const name = `${where}, ${names[kind]}, ${count} × ${inFlight} in flight`
@@ -154,13 +168,9 @@ async function measure(size, ensembles) {
     for (const place of kind === 'get' ? [places[0]] : places) {
       const name = `${where}, ${kind}, one at a time${kind === 'get' ? '' : place}`
       if (!isWanted(name)) continue
-      for (let round = 0; round < rounds; round++)
-        for (const maker of turns(round)) {
-          const ensemble = ensembles[maker]
-          const leader = await ensemble.leader()
-          const server = place === ', at a follower' ? ensemble.servers.find((one) => one !== leader) : leader
-          await latency(ensemble, server.port, kind, name)
-        }
+      const isAtLeader = place !== ', at a follower'
+      await latency(ensembles, kind, name, { isAtLeader, turnCount: latencyTurnCount / 2, record: false })
+      for (let round = 0; round < rounds; round++) await latency(ensembles, kind, name, { isAtLeader, turnCount: latencyTurnCount })
     }
 }
 
@@ -299,7 +309,8 @@ async function main() {
   const where = `${machine}, load average ${loadavg()
     .map((value) => value.toFixed(1))
     .join(' ')}.${version}`
-  const own = `The load took ${((loadCpu / loadSeconds) * 100).toFixed(0)} % of one core (at most ${(loadBusiest * 100).toFixed(0)} %); everything took ${((performance.now() - began) / 60_000).toFixed(1)} minutes.`
+  const load = `The load took ${((loadCpu / loadSeconds) * 100).toFixed(0)} % of one core (at most ${(loadBusiest * 100).toFixed(0)} %). `
+  const own = `${loadSeconds > 0 ? load : ''}Everything took ${((performance.now() - began) / 60_000).toFixed(1)} minutes.`
   console.log(`${where}\n${own}\n\n${table()}`)
   if (jsonFile) writeFileSync(jsonFile, `${JSON.stringify({ machine: where, rows: Object.fromEntries(rows) }, null, 2)}\n`)
 }
