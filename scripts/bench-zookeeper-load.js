@@ -216,7 +216,7 @@ export function pipeline(
   })
 }
 
-/** Sends one request at a time on one connection for `ms`. Returns the sorted latencies, ms. */
+/** Sends one request at a time on one connection for `ms`. Returns the latencies, ms. */
 export async function sequential(client, load, ms) {
   const took = []
   const bytes = Buffer.alloc(load.size)
@@ -227,7 +227,7 @@ export async function sequential(client, load, ms) {
     await client.ask(at === bytes.length ? bytes : bytes.subarray(0, at))
     took.push(performance.now() - began)
   }
-  return took.sort((a, b) => a - b)
+  return took
 }
 
 /**

@@ -9,6 +9,7 @@ import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { common, optionsOf } from './bench-options.js'
 import { atTheEnd, machine, MiB, sleep, touchPages } from './bench-processes.js'
+import { quantiles } from './bench-wire.js'
 import { byNumber, Client, mixed, PatientWriter, pipeline, requests, sequential } from './bench-zookeeper-load.js'
 import { apacheClassPath, Ensemble, killServers } from './bench-zookeeper-servers.js'
 
@@ -139,11 +140,9 @@ async function latency(ensembles, kind, name, { isAtLeader, turnCount, record = 
     }
   for (const [maker, { client, took }] of Object.entries(sides)) {
     createdFrom = Math.max(createdFrom, from + took.length)
-    took.sort((a, b) => a - b)
-    if (record) {
-      note(`${name}, p50`, maker, 'ms', took[Math.floor(took.length * 0.5)], { isLessBetter: true })
-      note(`${name}, p99`, maker, 'ms', took[Math.floor(took.length * 0.99)], { isLessBetter: true })
-    }
+    if (record)
+      for (const [quantile, value] of Object.entries(quantiles(took)))
+        note(`${name}, ${quantile}`, maker, 'ms', value, { isLessBetter: true })
     if (kind === 'create') await pipeline([client], loads.delete(0, from), { count: took.length })
     check([client], name)
     await client.close()
