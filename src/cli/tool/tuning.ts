@@ -8,9 +8,8 @@ export function tuneForServer(): void {
 }
 export function tuneForBroker(): void {
   tuneForServer()
-  // Received frames are outside of the heap. After every 32 MiB of them, V8 marks the heap again in many small steps. A broker's heap is
-  // small, so marking it at once, when necessary, takes a few milliseconds. Measured with batches of 500 records of 1,000 bytes: 1.7 CPU
-  // seconds for each GB instead of 3.7.
+  // Decompressed batches are outside of the heap, and V8 would mark the heap again and again for them. Without that, batches with lz4, zstd
+  // or gzip take about half the CPU. The price: a full collection is one pause, and V8 then compiles the code for requests again.
   setFlagsFromString('--no-incremental-marking')
   // Few young objects survive in a broker. Waking other threads for them doubles the pause.
   setFlagsFromString('--no-parallel-scavenge')
