@@ -54,6 +54,7 @@ export class SystemCalls {
   readonly #mincore
   readonly #munmap
   readonly #setsockopt
+  readonly #mallocTrim
   readonly #pageSize: number
   readonly #position = new BigInt64Array(1)
 
@@ -72,6 +73,11 @@ export class SystemCalls {
     this.#mincore = libc.func('int mincore(intptr_t at, size_t size, void *pages)')
     this.#munmap = libc.func('int munmap(intptr_t at, size_t size)')
     this.#setsockopt = libc.func('int setsockopt(int socket, int level, int option, void *value, unsigned int size)')
+    try {
+      this.#mallocTrim = libc.func('int malloc_trim(size_t kept)')
+    } catch {
+      // Only glibc has it.
+    }
     this.#pageSize = libc.func('int getpagesize()')()
   }
   /** Whether the page cache has all these bytes. The mapping is never touched, so it reads nothing from the disk. */
@@ -102,6 +108,10 @@ export class SystemCalls {
   stopPacing(socket: number): void {
     const name = Buffer.from('reno')
     this.#setsockopt(socket, protocolTcp, tcpCongestion, name, name.length)
+  }
+  /** Gives the free pages of glibc's heaps back to the system, also those between blocks that are in use. */
+  releaseFreeMemory(): void {
+    this.#mallocTrim?.(0)
   }
   /** Returns how many bytes the socket has taken; 0 if it is full, and after an error. */
   sendFile(socket: number, file: number, position: number, size: number): number {

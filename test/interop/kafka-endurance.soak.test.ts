@@ -3,7 +3,7 @@
  * groups whose members come and go, topics and sessions that live for a moment, retention that deletes all the time. Memory, open files and
  * latency must not grow. The table in docs/performance.md is the print of such a run.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Producer } from 'kafkajs'
 import { expect, test } from 'vitest'
@@ -11,6 +11,7 @@ import { nodeHost } from '../../src/host/node.ts'
 import { silentLogger } from '../../src/host/logger.ts'
 import { ZooKeeperClient } from '../../src/zookeeper/client/client.ts'
 import { kafkaAt } from './kafkajs.ts'
+import { residentMiB } from './process.ts'
 import { LastingConsumer } from './reader.ts'
 import { useCluster, type Server } from './target.ts'
 import { makeTopics } from './topics.ts'
@@ -114,8 +115,8 @@ test.skipIf(!existsSync('/proc/self/status'))(
     for (const end = performance.now() + minutes * 60_000; performance.now() < end;) {
       await Promise.race([sleep(sampleMs), failed])
       samples.push({
-        brokerMiB: residentMiB(broker),
-        zookeeperMiB: residentMiB(zookeeper),
+        brokerMiB: residentMiB(broker.pid!),
+        zookeeperMiB: residentMiB(zookeeper.pid!),
         openFiles: openFiles(broker) + openFiles(zookeeper),
         writesMs,
       })
@@ -132,15 +133,15 @@ test.skipIf(!existsSync('/proc/self/status'))(
     expect(counts.read).toBeGreaterThan(counts.records * 0.9)
     // The first rows belong to the compiler and to caches that fill.
     const [before, after] = [table[2], table[5]]
-    expect(after.brokerMiB).toBeLessThan(before.brokerMiB * 1.15 + 5)
-    expect(after.zookeeperMiB).toBeLessThan(before.zookeeperMiB * 1.15 + 5)
+    const limitOf = (memoryMiB: number): number => (minutes >= 60 ? memoryMiB * 1.05 : memoryMiB * 1.15 + 5)
+    expect(after.brokerMiB).toBeLessThan(limitOf(before.brokerMiB))
+    expect(after.zookeeperMiB).toBeLessThan(limitOf(before.zookeeperMiB))
     expect(after.openFiles).toBeLessThan(before.openFiles * 1.1 + 20)
     expect(after.median).toBeLessThan(before.median * 2 + 1)
   },
-  90 * 60_000,
+  (minutes + 30) * 60_000,
 )
 
-const residentMiB = ({ pid }: Server): number => Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 const openFiles = ({ pid }: Server): number => readdirSync(`/proc/${pid}/fd`).length
 const quantile = (values: readonly number[], share: number): number =>
   [...values].sort((one, other) => one - other)[Math.floor(values.length * share)]

@@ -1,5 +1,6 @@
 /** Child processes of the interop tests, with a time limit and their output. */
 import { spawn, type ChildProcess } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 
 export interface Outcome {
   /** Exit code, or -1 when a signal ended it. */
@@ -123,4 +124,9 @@ function described(command: string, args: readonly string[]): string {
 
 function tail({ stdout, stderr }: Outcome): string {
   return `stdout: …${stdout.slice(-2_000)}\nstderr: …${stderr.slice(-4_000)}`
+}
+
+/** The memory that a process has in use. Only on Linux. */
+export function residentMiB(pid: number): number {
+  return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }

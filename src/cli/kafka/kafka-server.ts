@@ -8,6 +8,7 @@ import type { PropertyEntry } from '../../wire/properties.ts'
 import { daemonChild, startDaemon } from '../tool/daemon.ts'
 import { explain, fail } from '../tool/failure.ts'
 import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
+import { releaseFreeMemoryRegularly } from '../tool/free-memory.ts'
 import { checkTokenUrls, kafkaEnvironmentNotice, loginFileIn } from './kafka-environment.ts'
 import { kafkaServerUsage, parseKafkaServerOptions } from './kafka-server-options.ts'
 import { logFolder } from '../tool/log-folder.ts'
@@ -58,6 +59,7 @@ async function main(args: readonly string[]): Promise<void> {
     log.error('the broker did not start', { because: explain(error, words) ?? error })
     throw error
   })
+  releaseFreeMemoryRegularly()
   untilStopped(broker, { say: (text) => log.info(text), ignoreHangup: child !== undefined })
   log.info('listening', { on: broker.listeners.map(({ listener, host, port }) => `${listener}://${host}:${port}`).join(',') })
   child?.ready()

@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads'
 import type { Logger } from '../../host/host.ts'
 import { consoleLogger } from '../../host/logger.ts'
 import { nodeHost } from '../../host/node.ts'
+import { releaseFreeMemoryRegularly } from '../tool/free-memory.ts'
 import { portHolderText } from '../tool/port-holder.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import { untilStopped } from '../tool/until-stopped.ts'
@@ -130,6 +131,7 @@ export async function upSearch(options: UpOptions): Promise<void> {
     throw new UsageError('--logs needs a broker, which the lines go through. Leave out --brokers 0 --coordinators 0')
   const search = await startSearch(options, () => process.exit(1))
   if (!search) throw new UsageError('--brokers 0 --coordinators 0 starts nothing. Add --search-port N for a search server alone')
+  releaseFreeMemoryRegularly()
   untilStopped(search, { say: (text) => void process.stdout.write(`${text}\n`) })
   process.stdout.write(`Ottla ${packageVersion()} is ready after ${process.uptime().toFixed(2)} s.
 

@@ -5,6 +5,7 @@ import { consoleLogger } from '../../host/logger.ts'
 import { nodeHost } from '../../host/node.ts'
 import { Ottla } from '../../ottla.ts'
 import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
+import { releaseFreeMemoryRegularly } from '../tool/free-memory.ts'
 import { readyMessage } from './ready-message.ts'
 import { protectionOf } from './security-files.ts'
 import type { RunningLogs } from './log-pipeline.ts'
@@ -58,6 +59,7 @@ export async function up(options: UpOptions): Promise<void> {
     await Promise.all([logs?.stop(), console?.stop()])
     await Promise.all([ottla.stop(), search?.stop()])
   }
+  releaseFreeMemoryRegularly()
   // Set before the message is printed: its reader may send a signal at once.
   untilStopped({ stop }, { say: (text) => void process.stdout.write(`${text}\n`) })
   process.stdout.write(
