@@ -8,8 +8,8 @@ export function tuneForServer(): void {
 }
 export function tuneForBroker(): void {
   tuneForServer()
-  // Decompressed batches are outside of the heap, and V8 would mark the heap again and again for them. Without that, batches with lz4, zstd
-  // or gzip take about half the CPU. The price: a full collection is one pause, and V8 then compiles the code for requests again.
+  // Decompressed batches are outside of the heap, and make V8 start incremental marking again and again. That about doubles the CPU for
+  // lz4, zstd and gzip. This flag has a price: a full collection is one pause, and V8 then compiles the code for requests again.
   setFlagsFromString('--no-incremental-marking')
   // Few young objects survive in a broker. Waking other threads for them doubles the pause.
   setFlagsFromString('--no-parallel-scavenge')
