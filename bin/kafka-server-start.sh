@@ -11,9 +11,10 @@ case $heap in
   *[gG]) heap=--max-old-space-size=$((${heap% *} * 1024)) ;;
   *[mM]) heap=--max-old-space-size=${heap% *} ;;
 esac
-# Buffers of frames, fetches and codecs come and go by the megabyte: without these, glibc gives each back to the system.
+# glibc keeps freed buffers for the next request, in one arena that the broker trims. src/cli/tool/allocator.ts has the reasons.
 MALLOC_MMAP_THRESHOLD_=${MALLOC_MMAP_THRESHOLD_:-268435456}
 MALLOC_TRIM_THRESHOLD_=${MALLOC_TRIM_THRESHOLD_:-268435456}
-export MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_
+MALLOC_ARENA_MAX=${MALLOC_ARENA_MAX:-1}
+export MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_ MALLOC_ARENA_MAX
 # shellcheck disable=SC2086
 exec node $heap "$base/dist/cli/kafka/kafka-server-start.js" "$@"

@@ -1,10 +1,8 @@
 /** Clusters of either maker for the benchmarks: one ZooKeeper server and some brokers, each in a folder of its own. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { allocatorSettings } from '../dist/cli/tool/allocator.js'
 import { cpuSeconds, freePort, here, javaOptions, load, log4jText, sleep, stop } from './bench-processes.js'
-
-/** The same settings as in bin/kafka-server-start.sh. */
-const mallocSettings = { MALLOC_MMAP_THRESHOLD_: '268435456', MALLOC_TRIM_THRESHOLD_: '268435456' }
 
 /**
  * A broker with a supervisor: if it ends by itself, it is started again after a second. Apache's broker ends if its id is still registered
@@ -49,7 +47,7 @@ export function kafkaServers(processes, { libs, profiles }) {
             join(here, '../dist/cli/kafka/kafka-server-start.js'),
             config,
           ],
-          { env: { ...process.env, ...mallocSettings } },
+          { env: { ...process.env, ...allocatorSettings(process.env) } },
         ),
     },
     apache: {

@@ -1,11 +1,12 @@
 /** A broker gives the memory of a burst back to the system. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { allocatorSettings } from '../../src/cli/tool/allocator.ts'
 import { freePort } from '../free-port.ts'
 import { endAll, residentMiB, until } from './process.ts'
 import { kafkaMaker, program, useCluster } from './target.ts'
@@ -25,6 +26,8 @@ async function beginRequest(port: number): Promise<Socket> {
 const end = (socket: Socket): Promise<unknown> => once(socket.end(), 'close')
 
 async function expectToShrink(pid: number, port: number): Promise<void> {
+  const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0')
+  for (const [name, value] of Object.entries(allocatorSettings(process.env))) expect(variables).toContain(`${name}=${value}`)
   const atRest = residentMiB(pid)
   const burst = await Promise.all(Array.from({ length: 21 }, () => beginRequest(port)))
   await until('the broker has received the burst', () => residentMiB(pid) > atRest + 170)

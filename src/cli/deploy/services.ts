@@ -1,6 +1,7 @@
 /** The files that a host needs for its servers: configuration, `myid`, and a systemd unit or an init script. Pure. */
 import { createHash } from 'node:crypto'
 import { parseProperties } from '../../wire/properties.ts'
+import { allocatorSettings } from '../tool/allocator.ts'
 import type { Cluster, ClusterHost, Settings } from './cluster-file.ts'
 
 export type ServiceName = 'zookeeper' | 'kafka'
@@ -241,9 +242,8 @@ WantedBy=multi-user.target
 function initScript(platform: Platform, { name, configFile, user, logs, stamp }: Launch): string {
   const modules = `${platform.release}/dist/cli`
   const script = name === 'zookeeper' ? 'zookeeper/zookeeper-server-start.js' : 'kafka/kafka-server-start.js'
-  // The scripts in bin/ say why a broker needs these.
-  const allocator = name === 'kafka' ? 'MALLOC_MMAP_THRESHOLD_=268435456 MALLOC_TRIM_THRESHOLD_=268435456 ' : ''
-  const command = `${allocator}node ${modules}/deploy/keeper.js ${logs}/${name}.log ${modules}/${script} ${configFile}`
+  const variables = Object.entries(name === 'kafka' ? allocatorSettings() : {}).map(([key, value]) => `${key}=${value} `)
+  const command = `${variables.join('')}node ${modules}/deploy/keeper.js ${logs}/${name}.log ${modules}/${script} ${configFile}`
   return `#!/bin/sh
 ### BEGIN INIT INFO
 # Provides:          ottla-${name}

@@ -6,6 +6,7 @@ import { silentLogger } from '../../host/logger.ts'
 import type { Host } from '../../host/host.ts'
 import { nodeHost } from '../../host/node.ts'
 import { freePort, isFree } from '../../host/ports.ts'
+import { allocatorSettings } from '../tool/allocator.ts'
 import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
 import { askWord } from '../../zookeeper/client/four-letter-word.ts'
 import { portHolderText } from '../tool/port-holder.ts'
@@ -91,11 +92,9 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
       script: fileURLToPath(new URL(`../${script}`, import.meta.url)),
       args: [configFile],
       logFile: join(dataDir, 'logs', `${name}.log`),
-      // The allocator settings are explained in bin/kafka-server-start.sh.
       ...(kind === 'broker' && {
         env: {
-          MALLOC_MMAP_THRESHOLD_: '268435456',
-          MALLOC_TRIM_THRESHOLD_: '268435456',
+          ...allocatorSettings(process.env),
           // Instead of the user's own flags, which could name another login.
           ...(protection && { KAFKA_OPTS: loginFlag(protection.zookeeperLogins) }),
         },
