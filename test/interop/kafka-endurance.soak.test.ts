@@ -133,11 +133,13 @@ test.skipIf(!existsSync('/proc/self/status'))(
     expect(counts.read).toBeGreaterThan(counts.records * 0.9)
     // The first rows belong to the compiler and to caches that fill.
     const [before, after] = [table[2], table[5]]
-    const limitOf = (memoryMiB: number): number => (minutes >= 60 ? memoryMiB * 1.05 : memoryMiB * 1.15 + 5)
+    // ZooKeeper has only about 25 MiB, and V8 grows its heap in steps of several.
+    const limitOf = (memoryMiB: number): number => (minutes >= 60 ? Math.max(memoryMiB * 1.05, memoryMiB + 3) : memoryMiB * 1.15 + 5)
     expect(after.brokerMiB).toBeLessThan(limitOf(before.brokerMiB))
     expect(after.zookeeperMiB).toBeLessThan(limitOf(before.zookeeperMiB))
     expect(after.openFiles).toBeLessThan(before.openFiles * 1.1 + 20)
     expect(after.median).toBeLessThan(before.median * 2 + 1)
+    expect(after.slowest).toBeLessThan(before.slowest * 1.5 + 2)
   },
   (minutes + 30) * 60_000,
 )

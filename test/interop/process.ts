@@ -126,7 +126,7 @@ function tail({ stdout, stderr }: Outcome): string {
   return `stdout: …${stdout.slice(-2_000)}\nstderr: …${stderr.slice(-4_000)}`
 }
 
-/** The memory that a process has in use. Only on Linux. */
+/** The memory that a process has in use. Only on Linux. Pages of files do not count: the kernel may drop them, which could hide a leak. */
 export function residentMiB(pid: number): number {
-  return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
+  return Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
