@@ -81,6 +81,7 @@ test('every script of bin/ replaces itself with its program, so that the program
     const lines = readFileSync(join(root, 'bin', name), 'utf8')
       .trimEnd()
       .split('\n')
-    expect(name === 'ottla' ? lines[1] : lines.at(-1), name).toMatch(/(^| )exec node /)
+    const forShell = name === 'ottla' ? lines.filter((line) => line.startsWith("':' //;")) : lines
+    expect(forShell.at(-1), name).toMatch(/(^| )exec node /)
   }
 })
