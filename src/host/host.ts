@@ -116,7 +116,7 @@ export interface Disk {
   syncDirectory(path: string): Promise<void>
   setModified(path: string, ms: number): Promise<void>
   space(path: string): Promise<{ total: number; usable: number }>
-  /** An exclusive lock that dies with the process. Rejects with an `InUseError` that names the holder. */
+  /** An exclusive lock that dies with the process and keeps out Java's `FileLock`. Rejects with an `InUseError` that names the holder. */
   lock(path: string): Promise<Lock>
 }
 
