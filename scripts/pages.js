@@ -74,7 +74,7 @@ export function configurationPage({ brokerConfigs, topicConfigs, topicSynonyms, 
   )
   return `${head('Configuration', 'src/kafka/config/ and src/zookeeper/server/config-table.ts')}
 Keys, types, defaults and ranges are those of Kafka 3.9 and ZooKeeper 3.8. A value outside its range is refused with the key, the value,
-the range, the file and the line. An unknown key is accepted and logged.
+the range, the file and the line. An unknown key is logged, unless it [misspells one that protects](security.md#misspelled-keys).
 A blank and \`#\` after a value begin a comment, unless the value is a password or other free text; \`\\#\` always belongs to the value.
 
 ## Broker

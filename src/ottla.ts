@@ -10,10 +10,11 @@
 import { dirname, join } from 'node:path'
 import type { Host, Logger } from './host/host.ts'
 import { silentLogger } from './host/logger.ts'
-import { nodeHost, temporaryDirectory } from './host/node.ts'
+import { nodeHost, nodeSources, temporaryDirectory } from './host/node.ts'
 import { freePort } from './host/ports.ts'
 import { Broker } from './kafka/broker/broker.ts'
-import { readBrokerConfig } from './kafka/config/broker-settings.ts'
+import { readBrokerConfig, type BrokerSettings } from './kafka/config/broker-settings.ts'
+import { noticeLines } from './kafka/config/notices.ts'
 import { bootstrapServers, plansOf, requiredLogins, zookeeperConnect, type ClusterRecord } from './cluster-layout.ts'
 import { parseProperties, type PropertyEntry } from './wire/properties.ts'
 import { parseZooCfg } from './zookeeper/server/config.ts'
@@ -59,6 +60,12 @@ const singleBrokerDefaults: Readonly<Record<string, string>> = {
   'transaction.state.log.replication.factor': '1',
   'transaction.state.log.min.isr': '1',
   'group.initial.rebalance.delay.ms': '0',
+}
+
+function settingsOf(entries: readonly PropertyEntry[], { logger }: Host): BrokerSettings {
+  const { settings, notices } = readBrokerConfig(entries, nodeSources())
+  for (const { level, text } of noticeLines(notices)) logger.named('kafka.server')[level](text)
+  return settings
 }
 
 export class Ottla {
@@ -124,7 +131,7 @@ export class Ottla {
         'zookeeper.connect': zookeeperConnect,
         ...options.broker,
       }).map(([key, value]) => ({ key, value }))
-      const broker = await Broker.start(host, readBrokerConfig(entries).settings, {
+      const broker = await Broker.start(host, settingsOf(entries, host), {
         onFailure: options.onFailure,
         loginFile: options.zookeeperLogins,
       })
@@ -246,7 +253,7 @@ export class OttlaCluster {
           .filter(({ kind }) => kind === 'broker')
           .map(
             ({ configText, name }, id) =>
-              [id, () => Broker.start(host, readBrokerConfig(parseProperties(configText, name)).settings, { onFailure })] as const,
+              [id, () => Broker.start(host, settingsOf(parseProperties(configText, name), host), { onFailure })] as const,
           ),
       )
       await Promise.all(

@@ -3,7 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Host, Logger, Random } from './host.ts'
+import type { Disk, Host, Logger, Random } from './host.ts'
 import type { HttpClient } from './http.ts'
 import { consoleLogger } from './logger.ts'
 import { nodeDisk } from './node-disk.ts'
@@ -28,6 +28,12 @@ function lateHttpClient(): HttpClient {
 export function nodeHost({ logger = consoleLogger({ clock }) }: { logger?: Logger } = {}): Host {
   return { clock, timers, random, disk: nodeDisk, network: nodeNetwork, http: lateHttpClient(), logger }
 }
+
+/** What the config providers of this process read. */
+export const nodeSources = (): { disk: Disk; environment: Readonly<Record<string, string | undefined>> } => ({
+  disk: nodeDisk,
+  environment: process.env,
+})
 
 /** Creates an empty folder in the system's temporary directory. */
 export function temporaryDirectory(prefix: string): Promise<string> {

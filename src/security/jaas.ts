@@ -29,10 +29,21 @@ export function parseLoginFile(text: string): Map<string, LoginModule[]> {
     const modules: LoginModule[] = []
     while (!tokens.accept('}')) modules.push(moduleIn(tokens))
     tokens.expect(';', `after the } of ${name}`)
+    for (const module of modules) refusePlaceholders(name, module)
     if (sections.has(name)) throw new JaasError(`the section ${name} appears twice`)
     sections.set(name, modules)
   }
   return sections
+}
+
+/** Java replaces `${NAME}` in a file with a property of the JVM, and refuses the file without one. It never becomes a password. */
+function refusePlaceholders(section: string, { options }: LoginModule): void {
+  for (const [key, value] of options)
+    if (/^user_|(password|secret)$/i.test(key) && value.includes('${') && value.includes('}', value.indexOf('${')))
+      throw new JaasError(
+        `${key} in the section ${section} has a placeholder, and a JAAS file resolves none. Write the value itself, or use ` +
+          "Kafka's sasl.jaas.config with config.providers",
+      )
 }
 
 function moduleIn(tokens: Tokens): LoginModule {

@@ -7,6 +7,8 @@ export interface PropertyEntry {
   file?: string
   /** First line of the entry, counted from 1. */
   line?: number
+  /** The value with its placeholders, if they were replaced. Messages show this one. */
+  written?: string
 }
 
 /**

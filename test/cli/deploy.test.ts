@@ -121,6 +121,14 @@ test('a setting that a server would refuse is found before', () => {
   ])
 })
 
+test('placeholders are left to the broker on its host, except in the settings that decide its folders and number', () => {
+  const providers = { 'config.providers': 'f', 'config.providers.f.class': 'org.apache.kafka.common.config.provider.FileConfigProvider' }
+  const faults = (broker: Record<string, string>): string[] => settingFaults(servicesAt({ ...three, broker }, 0))
+  expect(faults({ ...providers, 'num.partitions': '${f:/there:count}' })).toEqual([])
+  expect(faults({ 'num.partitions': '${f:/there:count}' })).toEqual([expect.stringContaining('no provider has this name')])
+  expect(faults({ ...providers, 'log.dirs': '${f:/there:dirs}' })).toEqual([expect.stringContaining('ottla deploy needs the value')])
+})
+
 /** The hosts as they are when `services` were deployed and run. */
 const deployed = (
   wanted: (index: number) => Service[],

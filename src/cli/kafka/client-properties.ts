@@ -9,22 +9,17 @@ import { readLoginFile } from '../../kafka/client/login-settings.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
 import { checkTokenUrls, loginFileIn } from './kafka-environment.ts'
 import { keyValues, OptionError, type Options } from '../tool/options.ts'
-import { readPropertiesFile } from '../tool/properties.ts'
+import { readPropertiesFile, resolvedSettings } from '../tool/properties.ts'
 import { readUserBytes, readUserText } from '../tool/user-file.ts'
 
 export type ClientProperties = ReadonlyMap<string, string>
 
-/** Options on the command line override the file. White space around a value is removed, as by Apache's clients. */
+/** Options on the command line override the file. */
 export function clientProperties(file: string | undefined, pairs: ReadonlyMap<string, string> = new Map()): ClientProperties {
-  const properties = new Map<string, string>()
-  if (file !== undefined) {
-    const entries = readPropertiesFile(file)
-    // Perhaps a failed export. Apache's clients work without settings, too.
-    if (entries.length === 0) process.stderr.write(`WARN ${file} holds no settings: the defaults apply\n`)
-    for (const { key, value } of entries) properties.set(key, value.trim())
-  }
-  for (const [key, value] of pairs) properties.set(key, value.trim())
-  return properties
+  const entries = file === undefined ? [] : readPropertiesFile(file)
+  // Perhaps a failed export. Apache's clients work without settings, too.
+  if (file !== undefined && entries.length === 0) process.stderr.write(`WARN ${file} holds no settings: the defaults apply\n`)
+  return resolvedSettings([...entries, ...[...pairs].map(([key, value]) => ({ key, value }))])
 }
 /** How these settings protect connections. A login that they do not contain is read from the JAAS file that KAFKA_OPTS names. */
 export function securityOf(properties: ClientProperties, host: Host): ClientSecurity | undefined {

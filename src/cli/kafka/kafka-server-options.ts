@@ -1,5 +1,6 @@
 /** The command line of kafka-server-start.sh: [-daemon] FILE [--override key=value]… */
 import { existsSync } from 'node:fs'
+import { placeholdersIn } from '../../kafka/config/placeholders.ts'
 import type { PropertyEntry } from '../../wire/properties.ts'
 import { readOverride, readPropertiesFile, shellWordNotice } from '../tool/properties.ts'
 import { UsageError } from '../tool/usage-error.ts'
@@ -56,6 +57,7 @@ function asFolders(entry: PropertyEntry, say: (line: string) => void): PropertyE
     return inner === undefined || existsSync(path.trim()) ? path : inner
   })
   for (const folder of folders) {
+    if (placeholdersIn(folder).length > 0 && !existsSync(folder.trim())) continue
     const notice = shellWordNotice(entry.key, folder)
     if (notice !== undefined) say(notice)
   }

@@ -1,9 +1,11 @@
 /** kafka-server-start.sh runs a broker from server.properties, in the foreground or as a daemon. */
 import { join } from 'node:path'
 import { consoleLogger } from '../../host/logger.ts'
-import { nodeHost } from '../../host/node.ts'
+import { nodeHost, nodeSources } from '../../host/node.ts'
 import { Broker } from '../../kafka/broker/broker.ts'
-import { readBrokerConfig, type ConfigNotice } from '../../kafka/config/broker-settings.ts'
+import { readBrokerConfig } from '../../kafka/config/broker-settings.ts'
+import { noticeLines } from '../../kafka/config/notices.ts'
+import { resolveEntries } from '../../kafka/config/placeholders.ts'
 import type { PropertyEntry } from '../../wire/properties.ts'
 import { daemonChild, startDaemon } from '../tool/daemon.ts'
 import { explain, fail } from '../tool/failure.ts'
@@ -35,11 +37,8 @@ async function main(args: readonly string[]): Promise<void> {
     sink: child ? child.logSink(join(process.env['LOG_DIR'] ?? '', 'server.log')) : (line) => void process.stdout.write(`${line}\n`),
   })
   const log = logger.named('kafka.server')
-  const { settings, notices } = readBrokerConfig(options.entries)
-  checkTokenUrls(
-    process.env,
-    options.entries.map(({ key, value }) => [key, value] as const),
-  )
+  const { settings, notices } = readBrokerConfig(options.entries, nodeSources())
+  checkTokenUrls(process.env, settings.staticTexts)
   const environment = kafkaEnvironmentNotice(process.env)
   if (environment !== undefined) log.info(environment)
   for (const notice of options.notices) log.info(notice)
@@ -66,7 +65,9 @@ async function main(args: readonly string[]): Promise<void> {
 }
 
 async function startInBackground(args: readonly string[], entries: readonly PropertyEntry[]): Promise<void> {
-  const valueOf = (wanted: string): string | undefined => entries.findLast(({ key }) => key === wanted)?.value
+  // The child reports what cannot be resolved.
+  const resolved = resolveEntries(entries, nodeSources()).entries
+  const valueOf = (wanted: string): string | undefined => resolved.find(({ key }) => key === wanted)?.value
   const firstLogDir = (valueOf('log.dirs') ?? valueOf('log.dir'))?.split(',')[0].trim()
   const folder = logFolder('LOG_DIR', firstLogDir || undefined)
   process.env['LOG_DIR'] = folder // The child writes its log to the same folder.
@@ -74,21 +75,6 @@ async function startInBackground(args: readonly string[], entries: readonly Prop
   if ('failure' in started) throw new UsageError(started.failure)
   if (!started.ready)
     process.stderr.write(`The broker (process ${started.processId}) is still starting; its log: ${join(folder, 'server.log')}\n`)
-}
-
-/** One line for all keys without effect that have the same reason, and one for each key that looks like a mistake. */
-function noticeLines(notices: readonly ConfigNotice[]): { level: 'info' | 'warn'; text: string }[] {
-  const keysOf = (those: readonly ConfigNotice[]): string => those.map(({ key }) => key).join(', ')
-  const ignored = notices.filter(({ kind }) => kind === 'ignored')
-  const idle = notices.filter(({ kind }) => kind === 'idle')
-  const lines: { level: 'info' | 'warn'; text: string }[] = []
-  if (ignored.length > 0) lines.push({ level: 'info', text: `accepted without effect: ${keysOf(ignored)}` })
-  for (const reason of new Set(idle.map(({ why }) => why)))
-    lines.push({ level: 'info', text: `accepted without effect, because ${reason}: ${keysOf(idle.filter(({ why }) => why === reason))}` })
-  for (const { kind, text } of notices)
-    if (kind === 'unknown' || kind === 'removed')
-      lines.push({ level: kind === 'unknown' && !text.includes('did you mean') ? 'info' : 'warn', text })
-  return lines
 }
 
 main(process.argv.slice(2)).catch((error: unknown) => fail(error, words))

@@ -1,6 +1,8 @@
 /** Reads a properties file from a command line, and `--override key=value`. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { nodeSources } from '../../host/node.ts'
+import { resolveEntries } from '../../kafka/config/placeholders.ts'
 import { parseProperties, type PropertyEntry } from '../../wire/properties.ts'
 import { commentNotices, withoutTrailingComments } from '../../wire/trailing-comments.ts'
 import { UsageError } from './usage-error.ts'
@@ -25,6 +27,13 @@ export function readPropertiesText(path: string, say: (line: string) => void): s
   return read.text
 }
 const toStandardError = (line: string): void => void process.stderr.write(`${line}\n`)
+
+/** The settings of a Kafka client, with the placeholders of config providers resolved. Apache's clients trim each value. */
+export function resolvedSettings(written: Iterable<PropertyEntry>): Map<string, string> {
+  const { entries, refusals } = resolveEntries(written, nodeSources())
+  if (refusals.length > 0) throw new UsageError(refusals.map(({ message }) => message).join('\n'))
+  return new Map(entries.map(({ key, value }) => [key, value.trim()]))
+}
 
 /** Parses the `key=value` of `--override`. */
 export function readOverride(text: string): PropertyEntry {

@@ -4,7 +4,7 @@ import { zooKeeperPropertiesFrom } from '../../kafka/config/zookeeper-properties
 import type { ClientSecurity } from '../../security/client-security.ts'
 import { clientSecurityFrom, type ClientProperties } from '../../zookeeper/security/client-settings.ts'
 import { SecuritySettingError } from '../../zookeeper/security/setting-error.ts'
-import { readPropertiesFile } from './properties.ts'
+import { readPropertiesFile, resolvedSettings } from './properties.ts'
 import { UsageError } from './usage-error.ts'
 
 /** `-DNAME=VALUE` in variables with JVM flags. The last one counts. Quotation marks may be around all of it or around the value. */
@@ -34,7 +34,9 @@ export function zooKeeperSecurity(host: Pick<Host, 'disk' | 'random'>, file?: Se
   const properties: Map<string, string> = flags()
   if (file?.path !== undefined) {
     // Kafka's tool for ACLs also takes the names that a broker's authorizer has for them.
-    const said = new Map(readPropertiesFile(file.path).map(({ key, value }) => [key.replace(/^authorizer\./, ''), value.trim()]))
+    const said = new Map(
+      [...resolvedSettings(readPropertiesFile(file.path))].map(([key, value]) => [key.replace(/^authorizer\./, ''), value]),
+    )
     for (const [key, value] of file.names === 'kafka' ? zooKeeperPropertiesFrom((key) => said.get(key)) : said) properties.set(key, value)
   }
   return securityFrom(host, properties)

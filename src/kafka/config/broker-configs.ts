@@ -29,6 +29,14 @@ export function brokerDefinition(name: string): Definition | undefined {
   return Object.hasOwn(brokerConfigs, name) ? (brokerConfigs as Record<string, Definition>)[name] : undefined
 }
 
+/** `listener.name.<listener>.[<mechanism>.]<key>` is checked like `<key>`. */
+export function baseDefinition(name: string): Definition | undefined {
+  const own = brokerDefinition(name)
+  if (own) return own
+  const listener = /^listener\.name\.[^.]+\.(.+)$/.exec(name)
+  return listener ? (brokerDefinition(listener[1]) ?? brokerDefinition(listener[1].slice(listener[1].indexOf('.') + 1))) : undefined
+}
+
 /** Keys of old tutorials that recent releases do not know, with their replacement. */
 export const removedBrokerConfigs: Readonly<Record<string, string>> = {
   'port': 'removed in Kafka 3.0; use listeners=PLAINTEXT://:PORT',

@@ -2,36 +2,20 @@
  * The configuration of one broker in layers: the dynamic entries of this broker, then the dynamic defaults of the cluster, then
  * server.properties, then the defaults.
  */
-import {
-  brokerConfigs,
-  brokerDefinition,
-  brokerSynonyms,
-  removedBrokerConfigs,
-  type BrokerConfig,
-  type BrokerKey,
-} from './broker-configs.ts'
-import { authorizerConfigs } from './broker/security.ts'
+import { baseDefinition, brokerConfigs, brokerDefinition, brokerSynonyms, type BrokerConfig, type BrokerKey } from './broker-configs.ts'
 import { checkBroker, checkLogins, checkProtocols } from './check.ts'
-import { normalText, readValue, type ConfigType, type Definition, type Part } from './definition.ts'
-import { nearest } from '../../wire/near.ts'
-import { idleReasons, isAskedFor, refuseProtective } from './protection.ts'
+import { normalText, readValue, type ConfigType, type Definition } from './definition.ts'
+import { resolveDynamic, type StaticProviders } from './dynamic-placeholders.ts'
+import type { ConfigNotice } from './notices.ts'
+import { placeholdersIn } from './placeholders.ts'
+import { refuseProtective } from './protection.ts'
 import type { PropertyEntry } from '../../wire/properties.ts'
+import type { ProviderSources } from './providers.ts'
 import { ConfigError, invalid, readEntry, where, type ConfigRefusal } from './refusal.ts'
+import { readStaticEntries } from './static-entries.ts'
 import { readTopicConfig, topicDefaults } from './topic-settings.ts'
 import { zooKeeperPropertiesFrom } from './zookeeper-properties.ts'
 import { topicConfigs, topicDefinition, topicSynonyms, type TopicConfig, type TopicKey } from './topic-configs.ts'
-
-/** A remark about an accepted entry. */
-export interface ConfigNotice {
-  key: string
-  why: string
-  /**
-   * `ignored`: the key has no effect here. `idle`: it belongs to a protection that is not switched on. `unknown`: it does not exist in
-   * Kafka 3.9. `removed`: it existed in an older release.
-   */
-  kind: 'ignored' | 'idle' | 'unknown' | 'removed'
-  text: string
-}
 
 /** The numbers of the sources in DescribeConfigs. */
 export const configSources = { topic: 1, dynamicBroker: 2, dynamicDefaultBroker: 3, staticBroker: 4, default: 5 } as const
@@ -81,13 +65,17 @@ const storeKeys = /^ssl\.((key|trust)store\.|key\.password$)/
 export class BrokerSettings {
   readonly #static: Texts
   #dynamic: Readonly<Record<DynamicLevel, Texts>> = { broker: new Map(), clusterDefault: new Map() }
+  /** The dynamic entries with their placeholders. */
+  #written: Readonly<Record<DynamicLevel, Texts>> = this.#dynamic
+  readonly #providers: StaticProviders
   #values: BrokerConfig
   #topicDefaults: ReadonlyMap<TopicKey, string | null>
   /** Each new connection asks for them, and a copy of all values costs more than accepting it. */
   readonly #ofListeners = new Map<string, BrokerConfig>()
   readonly #watchers = new Set<(values: BrokerConfig) => void>()
 
-  constructor(texts: Texts) {
+  constructor(texts: Texts, providers: StaticProviders = { providers: new Map(), sources: undefined }) {
+    this.#providers = providers
     // Both names stand for the same number.
     const brokerId = texts.get('broker.id') ?? texts.get('node.id')
     this.#static = brokerId === undefined ? texts : new Map([['broker.id', brokerId], ['node.id', brokerId], ...texts])
@@ -143,6 +131,11 @@ export class BrokerSettings {
     return { key, text: this.#textOf(key) }
   }
 
+  /** The entries of server.properties, with their placeholders resolved. */
+  get staticTexts(): Texts {
+    return this.#static
+  }
+
   /** The connection to ZooKeeper: properties with the names that ZooKeeper's client has for them. */
   get zooKeeperProperties(): ReadonlyMap<string, string> {
     return zooKeeperPropertiesFrom((key) => this.#static.get(key))
@@ -167,20 +160,14 @@ export class BrokerSettings {
   /** The settings as they would be with these dynamic entries of a level. */
   changedBy(level: DynamicLevel, entries: Iterable<readonly [string, string]>): BrokerSettings {
     const next = new BrokerSettings(this.#static)
-    next.#dynamic = { ...this.#dynamic, [level]: new Map(entries) }
+    next.#dynamic = { ...this.#dynamic, [level]: this.#readDynamic(level, new Map(entries), { stored: true }).good }
     next.#values = next.#effective(next.#dynamic)
     return next
   }
 
   /** Checks the complete dynamic entries of a level before they are stored. */
   checkDynamic(level: DynamicLevel, entries: Iterable<readonly [string, string]>): ConfigRefusal[] {
-    const refusals: ConfigRefusal[] = []
-    const good = new Map<string, string>()
-    for (const [key, value] of entries) {
-      const refusal = this.#refuseDynamic(level, key, value)
-      if (refusal) refusals.push(refusal)
-      else good.set(key, value)
-    }
+    const { good, refusals } = this.#readDynamic(level, new Map(entries), { stored: false })
     if (refusals.length > 0) return refusals
     const next = this.#effective({ ...this.#dynamic, [level]: good })
     return [...checkBroker(next), ...checkProtocols(this.#values, next)].map(({ key, reason, unsupported }) => ({
@@ -193,26 +180,28 @@ export class BrokerSettings {
 
   /** Checks stored entries of a broker that does not run: each one alone, because the rest of its configuration is not known. */
   checkStored(level: DynamicLevel, entries: Iterable<readonly [string, string]>): ConfigRefusal[] {
-    return [...entries].flatMap(([key, value]) => this.#refuseDynamic(level, key, value, true) ?? [])
+    return [...entries].flatMap(([key, value]) => {
+      const refusal = this.#refuseDynamic(level, { key, value }, true)
+      // Only that broker can resolve a placeholder.
+      return refusal === undefined || (refusal.kind !== 'notDynamic' && baseDefinition(key) && placeholdersIn(value).length > 0)
+        ? []
+        : refusal
+    })
   }
 
   /**
    * Applies the stored entries of a level. Invalid ones are returned and have no effect, because a stored value must never stop a broker.
    */
   setDynamic(level: DynamicLevel, entries: Iterable<readonly [string, string]>): ConfigRefusal[] {
-    const refusals: ConfigRefusal[] = []
-    const good = new Map<string, string>()
-    for (const [key, value] of entries) {
-      const refusal = this.#refuseDynamic(level, key, value, true)
-      if (refusal) refusals.push(refusal)
-      else good.set(key, value)
-    }
+    const written = new Map(entries)
+    const { good, refusals } = this.#readDynamic(level, written, { stored: true })
     const broken = checkBroker(this.#effective({ ...this.#dynamic, [level]: good }))
     for (const { key, reason, unsupported } of broken) {
       for (const name of brokerSynonyms(key)) good.delete(name)
       refusals.push({ key, kind: unsupported ? 'unsupported' : 'invalid', reason, message: `${key}: ${reason}` })
     }
     this.#dynamic = { ...this.#dynamic, [level]: good }
+    this.#written = { ...this.#written, [level]: new Map([...written].filter(([key]) => good.has(key))) }
     this.#ofListeners.clear()
     this.#values = this.#effective(this.#dynamic)
     this.#topicDefaults = topicDefaults(this.#values, (key) => this.#textOf(key))
@@ -260,7 +249,7 @@ export class BrokerSettings {
   describeClusterDefault(keys?: readonly string[] | null): DescribedConfig[] {
     return wanted(new Set(this.#dynamic.clusterDefault.keys()), keys).map((name) => {
       const synonyms = this.#synonyms(name, isSensitive(name)).filter(({ source }) => source === configSources.dynamicDefaultBroker)
-      const text = this.#dynamic.clusterDefault.get(name) ?? null
+      const text = this.#written.clusterDefault.get(name) ?? null
       return described(
         name,
         baseDefinition(name),
@@ -271,9 +260,25 @@ export class BrokerSettings {
     })
   }
 
-  #refuseDynamic(level: DynamicLevel, key: string, value: string, stored = false): ConfigRefusal | undefined {
+  /** The entries that can be used, with their placeholders resolved. */
+  #readDynamic(
+    level: DynamicLevel,
+    written: Texts,
+    { stored }: { stored: boolean },
+  ): { good: Map<string, string>; refusals: ConfigRefusal[] } {
+    const { entries, refusals } = resolveDynamic(written, level === 'broker' ? this.#written.clusterDefault : new Map(), this.#providers)
+    const good = new Map<string, string>()
+    for (const entry of entries) {
+      const refusal = this.#refuseDynamic(level, entry, stored)
+      if (refusal) refusals.push(refusal)
+      else good.set(entry.key, entry.value)
+    }
+    return { good, refusals }
+  }
+  #refuseDynamic(level: DynamicLevel, entry: PropertyEntry, stored: boolean): ConfigRefusal | undefined {
+    const { key } = entry
     const definition = baseDefinition(key)
-    if (definition === undefined) return refuseProtective({ key, value })?.refusal
+    if (definition === undefined) return refuseProtective(entry, (name) => this.#textOf(name) ?? undefined)?.refusal
     if (definition.update === 'read-only')
       return {
         key,
@@ -296,21 +301,21 @@ export class BrokerSettings {
         reason: 'it can change for one listener only',
         message: `These security configs can be dynamically updated only per-listener using the listener prefix: ${key}. Set listener.name.LISTENER.${key}`,
       }
-    const read = readEntry(definition, { key, value })
+    const read = readEntry(definition, entry)
     if ('refusal' in read) return read.refusal
     if (!stored && threadKeys.includes(key)) {
       const now = Number(this.#values[key as BrokerKey])
       const next = Number(read.value)
       if (next < now / 2 || next > now * 2)
-        return invalid(definition, { key, value }, `a change may at most halve or double the current value ${now}`)
+        return invalid(definition, entry, `a change may at most halve or double the current value ${now}`)
     }
     return undefined
   }
 
-  #layers(): readonly { texts: Texts; source: number }[] {
+  #layers(dynamic = this.#dynamic): readonly { texts: Texts; source: number }[] {
     return [
-      { texts: this.#dynamic.broker, source: configSources.dynamicBroker },
-      { texts: this.#dynamic.clusterDefault, source: configSources.dynamicDefaultBroker },
+      { texts: dynamic.broker, source: configSources.dynamicBroker },
+      { texts: dynamic.clusterDefault, source: configSources.dynamicDefaultBroker },
       { texts: this.#static, source: configSources.staticBroker },
     ]
   }
@@ -327,7 +332,7 @@ export class BrokerSettings {
     const names = brokerSynonyms(key)
     const add = (name: string, text: string | null, source: number): void =>
       void found.push({ name, value: sensitive ? null : shownText(baseDefinition(name), text), source })
-    for (const { texts, source } of this.#layers())
+    for (const { texts, source } of this.#layers(this.#written))
       for (const name of names) if (texts.has(name)) add(name, texts.get(name) ?? null, source)
     for (const name of names) {
       const definition = brokerDefinition(name)
@@ -350,45 +355,18 @@ export class BrokerSettings {
   }
 }
 
-/** Reads server.properties and overrides. The last entry of a key counts. `settings` is undefined after a refusal. */
-export function parseBrokerConfig(entries: Iterable<PropertyEntry>): {
-  settings: BrokerSettings | undefined
-  refusals: ConfigRefusal[]
-  notices: ConfigNotice[]
-} {
-  const last = new Map<string, PropertyEntry>()
-  for (const entry of entries) last.set(entry.key, entry)
-  const refusals: ConfigRefusal[] = []
-  const notices: ConfigNotice[] = []
-  const texts = new Map<string, string>()
-  for (const entry of last.values()) {
-    const definition = baseDefinition(entry.key) ?? authorizerDefinition(entry.key)
-    const { refusal, part = definition?.part } = (definition === undefined ? refuseProtective(entry) : refusalOf(definition, entry)) ?? {}
-    const isIdle =
-      (refusal === undefined || refusal.kind === 'unsupported') && part !== undefined && !isAskedFor(part, (key) => last.get(key)?.value)
-    if (refusal && !isIdle) refusals.push(refusal)
-    // An unsupported value is valid, so the rules between keys include it.
-    if (refusal === undefined || refusal.kind === 'unsupported') texts.set(entry.key, entry.value)
-    if (refusal && !isIdle) continue
-    if (isIdle)
-      notices.push({
-        key: entry.key,
-        kind: 'idle',
-        why: idleReasons[part],
-        text: `${where(entry)}${entry.key} has no effect: ${idleReasons[part]}`,
-      })
-    else if (definition === undefined) notices.push(noticeOfUnknown(entry))
-    else if (definition.standing.kind === 'ignored')
-      notices.push({
-        key: entry.key,
-        kind: 'ignored',
-        why: definition.standing.why,
-        text: `${where(entry)}${entry.key} has no effect: ${definition.standing.why}`,
-      })
-  }
-  if (refusals.some(({ kind }) => kind !== 'unsupported')) return { settings: undefined, refusals, notices }
-  const settings = new BrokerSettings(texts)
-  const entryOf = (key: BrokerKey): PropertyEntry => last.get(key) ?? { key, value: brokerConfigs[key].default ?? '' }
+/**
+ * Reads server.properties and overrides. The last entry of a key counts. `settings` is undefined after a refusal. Without `sources`, the
+ * entries are those of another machine: what depends on a placeholder is not checked, and there are no `settings` then.
+ */
+export function parseBrokerConfig(
+  entries: Iterable<PropertyEntry>,
+  sources?: ProviderSources,
+): { settings: BrokerSettings | undefined; refusals: ConfigRefusal[]; notices: ConfigNotice[] } {
+  const { valid, later, providers, refusals, notices } = readStaticEntries(entries, sources)
+  if (refusals.some(({ kind }) => kind !== 'unsupported') || !later.every(isPassword)) return { settings: undefined, refusals, notices }
+  const settings = new BrokerSettings(new Map([...valid].map(([key, { value }]) => [key, value])), { providers, sources })
+  const entryOf = (key: BrokerKey): PropertyEntry => valid.get(key) ?? { key, value: brokerConfigs[key].default ?? '' }
   const broken = checkBroker(settings.values)
   if (refusals.length + broken.length === 0) broken.push(...checkLogins(settings))
   for (const { key, reason, unsupported } of broken) {
@@ -404,12 +382,15 @@ export function parseBrokerConfig(entries: Iterable<PropertyEntry>): {
     refusals.push(
       invalid(brokerDefinition('node.id'), entryOf('node.id'), `it differs from broker.id=${brokerId}: set only one of the two`),
     )
-  return { settings: refusals.length > 0 ? undefined : settings, refusals, notices }
+  return { settings: refusals.length + later.length > 0 ? undefined : settings, refusals, notices }
 }
 
 /** Like `parseBrokerConfig`, but throws a `ConfigError` with all refusals. */
-export function readBrokerConfig(entries: Iterable<PropertyEntry>): { settings: BrokerSettings; notices: ConfigNotice[] } {
-  const { settings, refusals, notices } = parseBrokerConfig(entries)
+export function readBrokerConfig(
+  entries: Iterable<PropertyEntry>,
+  sources?: ProviderSources,
+): { settings: BrokerSettings; notices: ConfigNotice[] } {
+  const { settings, refusals, notices } = parseBrokerConfig(entries, sources)
   if (settings === undefined) throw new ConfigError(refusals)
   return { settings, notices }
 }
@@ -419,28 +400,6 @@ const prefixesOf = (listener: string, mechanism?: string): string[] => {
   return mechanism === undefined ? [prefix] : [prefix, `${prefix}${mechanism.toLowerCase()}.`]
 }
 const listenerPrefix = (listener: string): string => `listener.name.${listener.toLowerCase()}.`
-
-/** `listener.name.<listener>.[<mechanism>.]<key>` is checked like `<key>`. */
-function baseDefinition(name: string): Definition | undefined {
-  const own = brokerDefinition(name)
-  if (own) return own
-  const listener = /^listener\.name\.[^.]+\.(.+)$/.exec(name)
-  return listener ? (brokerDefinition(listener[1]) ?? brokerDefinition(listener[1].slice(listener[1].indexOf('.') + 1))) : undefined
-}
-const authorizerDefinition = (name: string): Definition | undefined =>
-  Object.hasOwn(authorizerConfigs, name) ? authorizerConfigs[name as keyof typeof authorizerConfigs] : undefined
-function refusalOf(definition: Definition, entry: PropertyEntry): { refusal: ConfigRefusal; part: Part | undefined } | undefined {
-  const read = readEntry(definition, entry)
-  return 'refusal' in read ? { refusal: read.refusal, part: definition.part } : undefined
-}
-function noticeOfUnknown(entry: PropertyEntry): ConfigNotice {
-  const removed = removedBrokerConfigs[entry.key]
-  if (removed !== undefined)
-    return { key: entry.key, kind: 'removed', why: removed, text: `${where(entry)}${entry.key} has no effect: ${removed}` }
-  const near = nearest(entry.key, Object.keys(brokerConfigs))
-  const why = `Kafka 3.9 has no such key${near ? `; did you mean ${near}?` : ''}`
-  return { key: entry.key, kind: 'unknown', why, text: `${where(entry)}${entry.key} has no effect: ${why}` }
-}
 
 /** Whether the value of a key, also with the prefix of a listener, is a password or a key. */
 export const isPassword = (name: string): boolean => baseDefinition(name)?.type === 'password'

@@ -1,47 +1,60 @@
 /**
- * Settings that protect something and do not work yet. They are refused if the configuration uses the protection that they belong to.
- * Otherwise they have no effect, as in Apache's broker, and are common in files of plaintext brokers.
+ * Settings that protect something and do not work yet or are misspelled. They are refused if the configuration uses the protection that
+ * they belong to. Otherwise they have no effect, as in Apache's broker, and are common in files of plaintext brokers.
  */
 import { brokerDefinition } from './broker-configs.ts'
 import type { Part } from './definition.ts'
 import { parseEndpoints, parseProtocolMap } from './endpoints.ts'
+import { protectingKeyNear } from './near-misses.ts'
 import { where, type ConfigRefusal } from './refusal.ts'
 import type { PropertyEntry } from '../../wire/properties.ts'
 
-/** Keys that are not in the tables. Those without a part are always refused. */
-const patterns: readonly { pattern: RegExp; why: string; part?: Part }[] = [
+type TextOf = (key: string) => string | undefined
+
+/** Keys of Apache's plug-ins, which are not in the tables. */
+const patterns: readonly { pattern: RegExp; why: string; part: Part }[] = [
   {
-    pattern: /^authorizer\./,
+    pattern: /^authorizer\.zookeeper\.(url$|ssl\.)/,
     why: "ACLs are read from the brokers' own ZooKeeper, with the same connection",
     part: 'authorizer',
   },
-  {
-    pattern: /^listener\.name\.[^.]+\.(.+\.)?(ssl|sasl)\.|^(ssl|sasl|security)\./,
-    why: 'Kafka 3.9 has no such setting of TLS and SASL',
-    part: 'clients',
-  },
-  { pattern: /^zookeeper\.ssl\./, why: 'Kafka 3.9 has no such setting of TLS to ZooKeeper', part: 'zookeeper' },
-  { pattern: /^zookeeper\.set\./, why: 'Kafka 3.9 has no such setting' },
   { pattern: /^(remote\.|rsm\.config\.|rlmm\.config\.)/, why: 'tiered storage does not work yet', part: 'tieredStorage' },
 ]
 
-export function refuseProtective(entry: PropertyEntry): { refusal: ConfigRefusal; part: Part | undefined } | undefined {
-  const found = patterns.find(({ pattern }) => pattern.test(entry.key))
-  return (
-    found && {
-      refusal: {
-        key: entry.key,
-        kind: 'unsupported',
-        reason: found.why,
-        message: `${where(entry)}${entry.key} is not supported: ${found.why}`,
-      },
-      part: found.part,
-    }
-  )
+/** The refusal of an unknown key. With a `part`, it counts only if the configuration uses that part. */
+export function refuseProtective(entry: PropertyEntry, textOf: TextOf): { refusal: ConfigRefusal; part: Part | undefined } | undefined {
+  const { key, value } = entry
+  const refusal = (reason: string): ConfigRefusal => ({
+    key,
+    kind: 'unsupported',
+    reason,
+    message: `${where(entry)}${key} is not supported: ${reason}`,
+  })
+  const found = patterns.find(({ pattern }) => pattern.test(key))
+  if (found) return { refusal: refusal(found.why), part: found.part }
+  const meant = protectingKeyNear(key)
+  if (meant === undefined) return undefined
+  const misspelled = refusal(`Kafka 3.9 has no such key; did you mean ${meant}? That one protects the broker: correct the key or remove it`)
+  if (meant === 'zookeeper.set.acl') return { refusal: misspelled, part: undefined }
+  const part = brokerDefinition(meant)?.part ?? (meant === 'authorizer.class.name' ? 'authorizer' : 'clients')
+  // The misspelled key may be the one that switches the protection on.
+  return { refusal: misspelled, part: isAskedFor(part, (name) => (name === meant ? value : textOf(name))) ? undefined : part }
+}
+
+/**
+ * A known key with the prefix of a listener in capitals has no effect, as in Apache's broker. `isRefused`: the listener would then let in
+ * clients without a certificate.
+ */
+export function misspelledPrefix({ key, value }: PropertyEntry, textOf: TextOf): { why: string; isRefused: boolean } | undefined {
+  const [, listener, rest] = /^listener\.name\.([^.]+)\.(.+)$/.exec(key) ?? []
+  if (listener === undefined || listener === listener.toLowerCase()) return undefined
+  const meant = `listener.name.${listener.toLowerCase()}.${rest}`
+  const isRefused = rest === 'ssl.client.auth' && value.trim() === 'required' && textOf(meant)?.trim() !== 'required'
+  return { why: `the name of the listener counts in lower case only; did you mean ${meant}?`, isRefused }
 }
 
 /** Whether the configuration uses the protection of this part. `textOf` returns the text of a key, or undefined if it is not set. */
-export function isAskedFor(part: Part, textOf: (key: string) => string | undefined): boolean {
+export function isAskedFor(part: Part, textOf: TextOf): boolean {
   const text = (key: string): string => (textOf(key) ?? brokerDefinition(key)?.default ?? '').trim()
   const isOn = (key: string): boolean => text(key).toLowerCase() !== 'false'
   switch (part) {

@@ -39,7 +39,7 @@ export function readEntry(
         key: entry.key,
         kind: 'unsupported',
         reason: why,
-        message: `${where(entry)}${entry.key}=${shown(definition, entry.value)} is not supported: ${why}`,
+        message: `${where(entry)}${entry.key}=${shown(definition, entry)} is not supported: ${why}`,
       },
     }
   }
@@ -54,7 +54,7 @@ export function invalid(definition: Definition | undefined, entry: PropertyEntry
     key: entry.key,
     kind: 'invalid',
     reason,
-    message: `${where(entry)}Invalid value ${shown(definition, entry.value)} for configuration ${entry.key}: ${reason}${wanted}`,
+    message: `${where(entry)}Invalid value ${shown(definition, entry)} for configuration ${entry.key}: ${reason}${wanted}`,
   }
 }
 
@@ -63,6 +63,6 @@ export function where({ file, line }: PropertyEntry): string {
   return file === undefined ? '' : line === undefined ? `${file}: ` : `${file}:${line}: `
 }
 
-function shown(definition: Definition | undefined, value: string): string {
-  return definition?.type === 'password' ? '[hidden]' : value === '' ? "''" : value
+function shown(definition: Definition | undefined, { value, written = value }: PropertyEntry): string {
+  return definition?.type === 'password' ? '[hidden]' : written === '' ? "''" : written
 }

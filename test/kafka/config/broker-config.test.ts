@@ -88,7 +88,7 @@ const idle = [
   'allow.everyone.if.no.acl.found=true',
   'listener.name.plaintext.ssl.keystore.location=/x',
   'listener.name.internal.scram-sha-256.sasl.jaas.config=x',
-  'ssl.future.key=1',
+  'ssl.client.auht=required',
 ]
 const idleElsewhere = [
   'zookeeper.ssl.truststore.location=/x',
