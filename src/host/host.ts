@@ -134,6 +134,8 @@ export interface Connection {
   readonly certificate?: Buffer
   /** Bytes handed to `write` that the kernel has not accepted yet. */
   readonly bufferedSize: number
+  /** Changes whenever the kernel accepts buffered bytes. Only on a host whose `bufferedSize` counts a write whole until its end. */
+  readonly sendingMark?: number
   /**
    * `room` returns the buffer for the next read. Only for connections of a listener with `givesRoom`. A chunk may be in another buffer, and
    * is then valid only during the call.

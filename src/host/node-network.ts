@@ -17,7 +17,8 @@ import { systemCalls } from './system-calls.ts'
 /** Measured: up to this size, copying the pieces into one buffer costs less than writing them one by one. */
 const joinedMax = 16 * 1024
 const isLarge = ({ length }: { readonly length: number }): boolean => length >= 256 * 1024
-const descriptorOf = (socket: Socket): number => (socket as unknown as { _handle?: { fd?: number } | null })._handle?.fd ?? -1
+const handleOf = (socket: Socket) => (socket as unknown as { _handle?: { fd?: number; writeQueueSize?: number } | null })._handle
+const descriptorOf = (socket: Socket): number => handleOf(socket)?.fd ?? -1
 
 class NodeConnection implements Connection {
   readonly remoteAddress: string
@@ -57,6 +58,9 @@ class NodeConnection implements Connection {
   }
   get bufferedSize(): number {
     return this.#tlsWrites?.bufferedSize ?? this.#socket.writableLength + (this.#rangeWrites?.waitingSize ?? 0)
+  }
+  get sendingMark(): number {
+    return this.bufferedSize + (handleOf(this.#socket)?.writeQueueSize ?? 0)
   }
   onData(take: (chunk: Buffer) => void, room?: () => Uint8Array): void {
     const handler = (chunk: Buffer): void => {

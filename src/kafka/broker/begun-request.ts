@@ -24,7 +24,7 @@ export interface Begun {
   answered(release?: () => void): void
   /** To be called for a request that may have been slow. */
   took(times: RequestTimes): void
-  /** Called when the response has left the socket. */
+  /** Called when the response has left the socket, or the connection has ended. */
   readonly sent: readonly (() => void)[]
   /** For how long the connection's next request must not be read, because the client has exceeded a quota. Known with the answer, ms. */
   readonly throttleMs: number

@@ -100,7 +100,9 @@ export class ClientConnection {
   #mutedUntil = 0
   /** The requests in progress are answered, then the connection closes. */
   #ending = false
-  /** Monotonic ms of the last byte received or sent. */
+  /** The socket's `sendingMark` at the last look. */
+  #sendingMark = 0
+  /** Monotonic ms of the last byte received or sent. The progress of a large response is only seen by `noteSending`. */
   activeAt: number
 
   constructor(socket: Connection, options: ConnectionOptions) {
@@ -139,6 +141,7 @@ export class ClientConnection {
     socket.onData(received, () => this.#cutter.room())
     socket.onDrain(() => {
       this.#draining = false
+      this.activeAt = options.host.clock.monotonic()
       this.#sentAll()
       this.#work()
     })
@@ -152,6 +155,13 @@ export class ClientConnection {
   loginMs(now: number): number {
     const { authentication } = this.#facts
     return authentication === undefined || authentication.isDone ? 0 : now - this.#acceptedAt
+  }
+  /** A client that has taken more of a large response since the last call is active. */
+  noteSending(now: number): void {
+    if (!this.#draining) return
+    const mark = this.#socket.sendingMark ?? this.#socket.bufferedSize
+    if (mark !== this.#sendingMark) this.activeAt = now
+    this.#sendingMark = mark
   }
   /** No request is in progress. */
   get idle(): boolean {
@@ -262,7 +272,7 @@ export class ClientConnection {
     begun.answered(memory.releaseOf(frame!))
     slot.frame = undefined
     this.#mute(begun.throttleMs)
-    if (this.#closed) return
+    if (this.#closed) return callingAll(begun.sent)()
     const answer = begun.answer!
     if (answer === closeConnection) {
       this.#socket.destroy()
@@ -308,7 +318,10 @@ export class ClientConnection {
     const whenSent = this.#sent.length === 0 ? undefined : callingAll(this.#sent.splice(0))
     const room = pieces.every(isBytes) ? this.#socket.write(pieces, whenSent) : this.#socket.writeWithRanges!(pieces, whenSent)
     this.#flushed(room)
-    if (!room) this.#draining = true
+    if (!room) {
+      this.#draining = true
+      this.noteSending(now)
+    }
     if (this.#ending && this.#slotCount === 0) this.#socket.end()
     else this.#work()
   }
@@ -324,8 +337,7 @@ export class ClientConnection {
   }
   #sentAll(): void {
     if (this.#unsent.length === 0) return
-    const sentAt = this.#options.host.clock.monotonic()
-    for (const { answered, flushedAt } of this.#unsent) took(answered, flushedAt, sentAt)
+    for (const { answered, flushedAt } of this.#unsent) took(answered, flushedAt, this.activeAt)
     this.#unsent = []
   }
 
@@ -333,7 +345,12 @@ export class ClientConnection {
     if (this.#closed) return
     this.#closed = true
     this.#muted?.cancel()
-    for (let slot = this.#first; slot; slot = slot.next) this.#options.memory.release(slot.frameSize)
+    for (let slot = this.#first; slot; slot = slot.next) {
+      this.#options.memory.release(slot.frameSize)
+      if (slot.answer) this.#sent.push(...slot.begun.sent)
+    }
+    // Responses that will never leave give back their buffers and files.
+    callingAll(this.#sent.splice(0))()
     this.#first = this.#last = this.#outgoing = undefined
     this.#slotCount = 0
     this.#cutter.close()

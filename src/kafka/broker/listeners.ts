@@ -295,6 +295,7 @@ export class Listeners {
     const now = this.#options.host.clock.monotonic()
     const { idleMsMax } = this.#options
     for (const connection of this.#connections.keys()) {
+      connection.noteSending(now)
       const idleMs = now - connection.activeAt
       if (idleMsMax >= 0 && idleMs > idleMsMax && connection.idle) connection.destroy()
       else if (connection.loginMs(now) > loginMsMax) connection.destroy()

@@ -21,9 +21,9 @@ interface Limits {
 
 /**
  * Undefined if the batches have to be read instead: they are few, or not in the page cache, or something looks damaged. The read then
- * reports the damage. Throws the disk's errors.
+ * reports the damage. `done` must be called when the range is sent or given up. Throws the disk's errors.
  */
-export function rangeOf(segment: Segment, limits: Limits): { range: FileRange; nextOffset: number } | undefined {
+export function rangeOf(segment: Segment, limits: Limits): { range: FileRange; nextOffset: number; done: () => void } | undefined {
   const { from, to } = limits
   if (!segment.log.file.isCached?.(from, to - from)) return undefined
   const end = endOfBatches(segment, limits)
@@ -35,7 +35,7 @@ export function rangeOf(segment: Segment, limits: Limits): { range: FileRange; n
       throw new Error(`${segment.log.path} was truncated, moved or deleted while its records were sent`)
     return segment.log.file
   }
-  return { range: { position: from, length: end.position - from, file }, nextOffset: end.nextOffset }
+  return { range: { position: from, length: end.position - from, file }, nextOffset: end.nextOffset, done: segment.unsentRanges.add() }
 }
 
 /** Walks from an index entry shortly before the limits to the last batch within them. */

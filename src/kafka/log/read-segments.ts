@@ -34,7 +34,7 @@ export interface ReadResult {
   size: number
   /** The offset after the last whole batch; −1 without one. */
   nextOffset: number
-  /** Optional: to be called when the slices are no longer used, so that their memory can be reused. */
+  /** To be called when the records are sent or given up: the memory of slices is reused, and the file of a range may be closed. */
   done?: () => void
 }
 export type ReadOutcome = ReadResult | Refused

@@ -1,6 +1,6 @@
 /**
  * Deletes segments in two steps. Their files are renamed at once, so that the next start deletes them after a crash, and deleted after
- * `file.delete.delay.ms`, so that running reads can finish.
+ * `file.delete.delay.ms`, so that running reads can finish. A file stays open beyond that while responses send ranges of it.
  */
 import type { Host } from '../../host/host.ts'
 import type { Segment } from './segment.ts'
@@ -11,6 +11,9 @@ interface RemovedFrom {
   readonly directory: string
   readonly config: { readonly fileDeleteDelayMs: number }
 }
+
+/** An open file keeps its space on the disk, so a client that stops reading must not keep it for ever. */
+const keptOpenMsMax = 600_000
 
 export class SegmentRemoval {
   readonly #host: Host
@@ -38,7 +41,7 @@ export class SegmentRemoval {
       const earlier = this.#owners.get(segment.baseOffset)
       this.#owners.set(segment.baseOffset, { segment })
       // A range of the earlier segment would be sent from this one's file, if its own had to be opened again.
-      if (earlier) earlier.segment.generation++
+      if (earlier) this.#afterRanges(earlier.segment, () => earlier.segment.generation++)
       if (earlier?.deletion) await earlier.deletion
       await segment.retire()
       const snapshot = snapshots ? await this.#snapshots.retire(this.#log.directory, segment.baseOffset) : undefined
@@ -51,11 +54,24 @@ export class SegmentRemoval {
       })
   }
   async #finish(segment: Segment): Promise<void> {
-    segment.close()
+    this.#afterRanges(segment, () => segment.close())
     const owner = this.#owners.get(segment.baseOffset)
     if (owner?.segment !== segment) return
     await (owner.deletion = this.#delete(segment.paths))
     if (this.#owners.get(segment.baseOffset) === owner) this.#owners.delete(segment.baseOffset)
+  }
+  /** Keeps the file open until its ranges are sent, because it is about to lose its name. `end` makes the remaining ones invalid. */
+  #afterRanges({ log, unsentRanges }: Segment, end: () => void): void {
+    if (unsentRanges.isEmpty) return end()
+    const sent = (): Promise<void> =>
+      new Promise((done) => {
+        const timer = this.#host.timers.set(keptOpenMsMax, done)
+        unsentRanges.onEmpty(() => {
+          timer.cancel()
+          done()
+        })
+      })
+    void log.with(sent).then(end, end)
   }
   #delete(paths: readonly string[]): Promise<unknown> {
     return Promise.allSettled(paths.map((path) => this.#host.disk.remove(`${this.#log.directory}/${nameOf(path)}`)))

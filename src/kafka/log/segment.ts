@@ -9,6 +9,7 @@ import { PooledFile, type OpenFiles } from './open-files.ts'
 import { PositionHints } from './position-hints.ts'
 import { timeEntrySize, TimeIndex } from './time-index.ts'
 import { TransactionIndex } from './transaction-index.ts'
+import { UnsentRanges } from './unsent-ranges.ts'
 
 /** Bytes that are needed to see where a batch ends and which format it has. */
 export const scanHead = 27
@@ -54,6 +55,7 @@ export class Segment {
   isPrepared = false
   /** Rises when the file is truncated, closed or replaced. Earlier reads in advance and ranges are then of no use. */
   generation = 0
+  readonly unsentRanges = new UnsentRanges()
   /** Reading from the beginning has failed once and is not repeated. */
   #isDamaged = false
   /** Positions of offsets that are likely to be read next. */

@@ -1,12 +1,12 @@
 /** A range must have the same batches as a read that copies them. */
 import fc from 'fast-check'
-import { afterAll, beforeEach, expect, test } from 'vitest'
+import { afterAll, beforeEach, expect, test, vi } from 'vitest'
 import type { DiskFile } from '../../../src/host/host.ts'
 import type { PartitionLog, ReadRequest, ReadResult } from '../../../src/kafka/log/partition-log.ts'
 import { Batch } from '../../../src/kafka/records/batch.ts'
 import { encodeBatch } from '../../../src/kafka/records/encode.ts'
 import { SimulatedDisk, SimulatedFile } from '../../../src/simulation/disk.ts'
-import { append, openOn, produce } from './bench.ts'
+import { append, openOn, produce, type TestHost } from './bench.ts'
 
 const files: DiskFile = SimulatedFile.prototype
 beforeEach(() => void (files.isCached = () => true))
@@ -24,6 +24,11 @@ async function read(log: PartitionLog, request: Partial<ReadRequest>): Promise<R
   const outcome = await log.read({ offset: 0, maxBytes: 250_000, minOneBatch: true, upTo, rangesBelow: upTo, ...request })
   if (!('slices' in outcome)) throw new Error(outcome.message)
   return outcome
+}
+/** Also lets the work of the timers end. */
+async function pass(host: TestHost, ms: number): Promise<void> {
+  host.pass(ms)
+  await new Promise(setImmediate)
 }
 function bytesOf({ range, slices }: ReadResult): Buffer {
   if (!range) return Buffer.concat(slices)
@@ -114,13 +119,33 @@ test('a range has no file after a truncation, or when its partition is deleted',
   expect(() => deleted.file()).toThrow(/truncated, moved or deleted/)
 })
 
-test('a range outlives the removal of its segment, until the file is deleted or another one gets its name', async () => {
-  const { log } = await aLog()
-  const first = await read(log, {})
+test('a range outlives the removal of its segment, other files of that name and the deletion, until it is sent', async () => {
+  const { log, host } = await aLog()
+  const [first, second] = [await read(log, {}), await read(log, {})]
   const expected = bytesOf(first)
-  await log.startAt(0)
+  for (const value of ['other', 'third']) {
+    await log.startAt(0)
+    await produce(log, [{ key: null, value, timestamp: 1 }])
+  }
+  await pass(host, 2 * log.config.fileDeleteDelayMs)
+  expect((await host.disk.list(log.directory)).filter((name) => name.endsWith('.deleted'))).toEqual([])
+  second.done!()
+  second.done!()
+  await pass(host, 1)
   expect(bytesOf(first).equals(expected)).toBe(true)
-  await produce(log, [{ key: null, value: 'other', timestamp: 1 }])
+  const close = vi.spyOn(first.range!.file(), 'closeSync')
+  first.done!()
+  await pass(host, 1)
+  expect(close).toHaveBeenCalledOnce()
+})
+
+test('a range that is never sent keeps a deleted file for ten minutes', async () => {
+  const { log, host } = await aLog()
+  const stuck = await read(log, {})
   await log.startAt(0)
-  expect(() => bytesOf(first)).toThrow(/truncated, moved or deleted/)
+  await pass(host, log.config.fileDeleteDelayMs)
+  await pass(host, 599_000)
+  expect(bytesOf(stuck)).toHaveLength(stuck.size)
+  await pass(host, 2_000)
+  expect(() => bytesOf(stuck)).toThrow(/truncated, moved or deleted/)
 })

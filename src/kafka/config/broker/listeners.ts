@@ -52,7 +52,7 @@ export const listenerConfigs = {
   'socket.connection.setup.timeout.max.ms': long(30000, 'Largest timeout for connecting after repeated failures.', {
     ignored: 'connections to other brokers have their own timeout',
   }),
-  'connections.max.idle.ms': long(600000, 'A connection without a request for this long is closed; negative: never.'),
+  'connections.max.idle.ms': long(600000, 'A connection that neither sends nor reads for this long is closed; negative: never.'),
   'connection.failed.authentication.delay.ms': int(100, 'Delay before a connection is closed after failed authentication.', {
     from: 0,
   }),
