@@ -224,3 +224,15 @@ export interface Host {
 
 /** Runs `work`, and returns false if it had to be stopped after `limitMs`. */
 export type Watchdog = (work: () => void, limitMs: number) => boolean
+
+/** Runs JavaScript of a configuration. `report` receives the failures of its promises and timers. A timer is stopped after `limitMs`. */
+export type UserCodeRunner = (
+  limitMs: number,
+  report: (error: unknown) => void,
+) => {
+  /** Functions that the code gets in place of the global ones of these names. */
+  readonly globals: Readonly<Record<string, unknown>>
+  run(work: () => void): void
+  /** Ends the timers of the code. */
+  close(): void
+}

@@ -2,6 +2,8 @@
  * Compiles conditions to functions. `<`, `<=`, `>` and `>=` compare two numbers or two texts. For other operands Logstash logs an error and
  * drops the event, whatever the branch. Here a `ConditionError` reports them.
  */
+import { writeJson } from '../text/json.ts'
+import { compareNumbers, isInteger, isNumeric } from '../text/numbers.ts'
 import type { Comparison, Condition, Operand } from './language/ast.ts'
 import { isFields, type Event, type Value } from './event/event.ts'
 import { textOf } from './event/template.ts'
@@ -91,43 +93,46 @@ const isTruthy = (value: Value | undefined): boolean =>
 
 function isSame(left: Value | undefined, right: Value | undefined): boolean {
   if (left === right || (left ?? null) === (right ?? null)) return true
+  // As in Logstash, 5 does not equal 5.0.
+  if (isNumeric(left) && isNumeric(right)) return isInteger(left) === isInteger(right) && compareNumbers(left, right) === 0
   if (typeof left !== 'object' || typeof right !== 'object' || left === null || right === null) return false
-  return JSON.stringify(left) === JSON.stringify(right)
+  return writeJson(left) === writeJson(right)
 }
 function isIn(item: Value | undefined, list: Value | undefined): boolean {
   if (typeof list === 'string') return typeof item === 'string' && list.includes(item)
   if (Array.isArray(list)) return list.some((each) => isSame(each, item))
-  return item !== undefined && item !== null && typeof item !== 'object' && item === list
+  return (isNumeric(item) || typeof item === 'boolean') && isSame(item, list)
 }
 
 function comparison(operator: Comparison, leftOperand: Operand, rightOperand: Operand): Test {
   const left = getterOf(leftOperand)
   const right = getterOf(rightOperand)
-  // An integer field of an event does not equal `5.0`.
-  const isNever = [leftOperand, rightOperand].some(
-    (operand) => operand.kind === 'number' && operand.isFloat && Number.isInteger(operand.value),
-  )
-  if (operator === '==') return (event) => !isNever && isSame(left(event), right(event))
-  if (operator === '!=') return (event) => isNever || !isSame(left(event), right(event))
+  if (operator === '==') return (event) => isSame(left(event), right(event))
+  if (operator === '!=') return (event) => !isSame(left(event), right(event))
   return (event) => {
     const [one, other] = [left(event), right(event)]
-    if (typeof one !== typeof other || (typeof one !== 'number' && typeof one !== 'string'))
+    const order = orderOf(one, other)
+    if (order === undefined)
       throw new ConditionError(
         `${nameOf(leftOperand)} ${operator} ${nameOf(rightOperand)} cannot compare ${kindOf(one)} with ${kindOf(other)}`,
       )
     switch (operator) {
       case '<':
-        return one < other!
+        return order < 0
       case '<=':
-        return one <= other!
+        return order <= 0
       case '>':
-        return one > other!
+        return order > 0
       case '>=':
-        return one >= other!
+        return order >= 0
       default:
         return operator satisfies never
     }
   }
+}
+function orderOf(one: Value | undefined, other: Value | undefined): number | undefined {
+  if (typeof one === 'string' && typeof other === 'string') return one < other ? -1 : one > other ? 1 : 0
+  return isNumeric(one) && isNumeric(other) ? compareNumbers(one, other) : undefined
 }
 const nameOf = (operand: Operand): string =>
   operand.kind === 'field'
@@ -139,5 +144,6 @@ const nameOf = (operand: Operand): string =>
         : 'a list'
 function kindOf(value: Value | undefined): string {
   if (value === undefined || value === null) return 'a missing field'
+  if (isNumeric(value)) return 'a number'
   return Array.isArray(value) ? 'a list' : isFields(value) ? 'fields' : `a ${typeof value === 'string' ? 'text' : typeof value}`
 }

@@ -3,6 +3,7 @@
  * The input `dead_letter_queue` can read them again.
  */
 import { dirname } from 'node:path'
+import { writeJson } from '../text/json.ts'
 import type { Host } from '../host/host.ts'
 import type { Event } from './event/event.ts'
 
@@ -29,7 +30,7 @@ export class DeadLetters {
     const now = this.#host.clock.now()
     const lines = refused.map(
       ({ event, reason }) =>
-        `${JSON.stringify({ id: event.id, plugin, reason, entry_time: now, event: event.fields, metadata: event.metadata })}\n`,
+        `${writeJson({ id: event.id, plugin, reason, entry_time: now, event: event.fields, metadata: event.metadata })}\n`,
     )
     this.#host.logger.error('an output rejected events; they are in the dead letter queue', {
       plugin,

@@ -1,8 +1,8 @@
 /** The interface of a filter, and the settings that all filters share: they add and remove fields and tags after a success. */
-import type { Logger } from '../host/host.ts'
+import type { Logger, UserCodeRunner } from '../host/host.ts'
 import type { Event, Value } from './event/event.ts'
 import type { FieldReferences } from './event/field-reference.ts'
-import { Template } from './event/template.ts'
+import { Template, textOf } from './event/template.ts'
 import type { TimeZones } from '../wire/time-zones.ts'
 import type { Settings } from './settings.ts'
 
@@ -26,6 +26,8 @@ export interface PipelineContext {
   readonly shared: Map<string, unknown>
   /** `ecs_compatibility`: field names of the Elastic Common Schema, or the older ones. */
   readonly ecs: boolean
+  /** Without it, the promises and timers of `js` filters belong to the process. */
+  readonly userCode?: UserCodeRunner
 }
 
 export type Emit = (event: Event) => void
@@ -75,7 +77,7 @@ export function decorationOf(settings: Settings, { zones }: Pick<PipelineContext
       if (present !== null)
         event.set(
           'tags',
-          (Array.isArray(present) ? present : [present]).filter((tag) => !names.includes(String(tag))),
+          (Array.isArray(present) ? present : [present]).filter((tag) => !names.includes(textOf(tag))),
         )
     }
   }

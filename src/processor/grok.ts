@@ -1,4 +1,5 @@
 /** Grok expressions: regular expressions with named patterns, `%{IP:client} %{INT:bytes:int}`. */
+import { floatOf, integerIn, type Numeric } from '../text/numbers.ts'
 import { corePatterns } from './patterns/core.ts'
 import { ecsPatterns, legacyPatterns } from './patterns/fields.ts'
 import { programPatterns } from './patterns/programs.ts'
@@ -6,7 +7,7 @@ import { rubyRegExp } from './ruby-regexp.ts'
 
 class GrokError extends Error {}
 /** Undefined for a group that has not matched. */
-type Captured = string | number | undefined
+type Captured = string | Numeric | undefined
 
 interface Group {
   /** The name of the group in the regular expression. */
@@ -94,7 +95,8 @@ function numbered({ source, flags }: RegExp): { pattern: RegExp; indexOf: Readon
 export function capturedValue(text: string | undefined, type: Capture['type']): Captured {
   if (text === undefined || type === undefined) return text
   const number = type === 'int' ? Number.parseInt(text, 10) : Number.parseFloat(text)
-  return Number.isFinite(number) ? number : 0
+  if (type === 'float') return floatOf(Number.isFinite(number) ? number : 0)
+  return Number.isSafeInteger(number) ? number : integerIn(/^[+-]?\d+/.exec(text.trimStart())?.[0] ?? '0')
 }
 
 class Expansion {

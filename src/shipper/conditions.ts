@@ -1,5 +1,6 @@
 /** The conditions of `when:`, such as `equals: {a.b: 1}`. */
 import { BlockList, isIP } from 'node:net'
+import { compareNumbers, isNumeric } from '../text/numbers.ts'
 import type { ShippedEvent, Value } from './event.ts'
 import { goRegExp } from './go-regexp.ts'
 import { isTree, ShipperConfigError, type Section, type Setting, type SettingTree } from './settings.ts'
@@ -33,7 +34,7 @@ function oneTest(kind: string, value: Setting, where: string): Test {
   switch (kind) {
     case 'equals':
       // A number equals only a number, and a text only a text.
-      return each((wanted) => (found) => found === wanted)
+      return each((wanted) => (found) => (isNumeric(found) && isNumeric(wanted) ? compareNumbers(found, wanted) === 0 : found === wanted))
     case 'contains':
       return each((wanted) => (found) => textsOf(found).some((text) => text.includes(String(wanted))))
     case 'regexp':
@@ -77,14 +78,14 @@ function range(value: Setting, where: string): Test {
   const limits = (isTree(value) ? leaves(value) : refuse(where, 'a field with gte, gt, lte or lt')).map(([path, limit]) => {
     const [, field, operator] = /^(.*)\.(gte|gt|lte|lt)$/.exec(path) ?? refuse(where, 'a field with gte, gt, lte or lt')
     if (!Number.isFinite(Number(limit))) refuse(`${where}.${path}`, 'a number')
-    return [field, operator, Number(limit)] as const
+    return [field, operator, isNumeric(limit) ? limit : Number(limit)] as const
   })
-  const holds = (number: number, operator: string, limit: number): boolean =>
-    operator === 'gte' ? number >= limit : operator === 'gt' ? number > limit : operator === 'lte' ? number <= limit : number < limit
+  const holds = (order: number, operator: string): boolean =>
+    operator === 'gte' ? order >= 0 : operator === 'gt' ? order > 0 : operator === 'lte' ? order <= 0 : order < 0
   return (event) =>
     limits.every(([field, operator, limit]) => {
       const number = event.get(field)
-      return (typeof number === 'number' || typeof number === 'bigint') && holds(Number(number), operator, limit)
+      return isNumeric(number) && holds(compareNumbers(number, limit), operator)
     })
 }
 

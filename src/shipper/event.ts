@@ -1,10 +1,15 @@
 /** An event with the fields that Filebeat gives it. */
+import { putMember, writeJson } from '../text/json.ts'
+import { Float } from '../text/numbers.ts'
 import { isoTime } from '../wire/calendar.ts'
-import { encodeJson } from './json.ts'
 import type { Fields, Value } from './value.ts'
 
 export type { Fields, Value } from './value.ts'
-export const isFields = (value: Value | undefined): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
+export const isFields = (value: Value | undefined): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Float)
+/** A value within a text. Go writes the float 5.0 as 5 there. */
+export const textOf = (value: Value): string =>
+  value instanceof Float ? value.text.replace(/\.0$/, '') : typeof value === 'object' ? writeJson(value) : String(value)
 
 /** The fields that all lines of a file share. Most lines only add their text and offset, and become JSON without an object tree. */
 export class LineTemplate {
@@ -17,7 +22,7 @@ export class LineTemplate {
   constructor(fields: Fields) {
     this.#fields = fields
     const { log, ...others } = fields
-    const inside = (value: Value): string => encodeJson(value).slice(1, -1)
+    const inside = (value: Value): string => writeJson(value).slice(1, -1)
     const parts = [inside(others), `"log":{${[inside(log), '"offset":'].filter((part) => part !== '').join()}`]
     this.afterText = `,${parts.filter((part) => part !== '').join()}`
     this.afterTextBytes = Buffer.from(this.afterText)
@@ -157,7 +162,7 @@ export class EventEncoder {
   /** `metadata`: the shipper's part of `@metadata`, or undefined for outputs that omit it. */
   constructor(metadata?: Fields) {
     this.#metadata = metadata
-    this.#metadataText = metadata === undefined ? '' : `"@metadata":${encodeJson(metadata)},`
+    this.#metadataText = metadata === undefined ? '' : `"@metadata":${writeJson(metadata)},`
   }
   #at(timestamp: number): void {
     if (timestamp === this.#timestamp) return
@@ -173,8 +178,8 @@ export class EventEncoder {
     const own =
       metadata === undefined || this.#metadata === undefined
         ? this.#metadataText
-        : `"@metadata":${encodeJson({ ...this.#metadata, ...metadata })},`
-    const members = encodeJson(event.fields).slice(1)
+        : `"@metadata":${writeJson({ ...this.#metadata, ...metadata })},`
+    const members = writeJson(event.fields).slice(1)
     return members === '}' ? `${(this.#head + own).slice(0, -1)}}` : this.#head + own + members
   }
   /** Like `encode`, but without a string of the whole event if it is a plain line. The result is valid until the next call. */
@@ -232,10 +237,8 @@ export function putAt(fields: Fields, path: string, value: Value): boolean {
   define(at, last, value)
   return true
 }
-/** Input may contain a field called `__proto__`. */
 export function define<T extends Value>(fields: Fields, name: string, value: T): T {
-  if (name === '__proto__') Object.defineProperty(fields, name, { value, writable: true, enumerable: true, configurable: true })
-  else fields[name] = value
+  putMember(fields, name, value)
   return value
 }
 export function removeAt(fields: Fields, path: string): Value | undefined {
@@ -263,8 +266,8 @@ export function mergeInto(fields: Fields, more: Fields, { overwrites = true } = 
 }
 /** A deep copy. */
 export function copyOf(value: Value): Value {
-  if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return value.map(copyOf)
+  if (!isFields(value)) return value
   const copy: Fields = {}
   for (const name of Object.keys(value)) define(copy, name, copyOf(value[name]))
   return copy

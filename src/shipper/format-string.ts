@@ -1,6 +1,6 @@
 /** Texts with references to fields: `%{[fields.type]}`, `%{[agent.version]:none}`, `%{+yyyy.MM.dd}` (the event's time). */
 import { isoTime } from '../wire/calendar.ts'
-import { fieldAt, type ShippedEvent } from './event.ts'
+import { fieldAt, textOf, type ShippedEvent } from './event.ts'
 
 /** Returns undefined if a field without a default is missing. */
 export type FormatString = (event: ShippedEvent) => string | undefined
@@ -17,7 +17,7 @@ export function formatString(text: string): FormatString {
         const [, name, , otherwise] = /^\[([^\]]+)\](:(.*))?$/s.exec(part)!
         const value = fieldAt(event.fields, name) ?? (name === '@timestamp' ? isoTime(event.timestamp) : otherwise)
         if (value === undefined || value === null) return undefined
-        result += typeof value === 'object' ? JSON.stringify(value) : String(value)
+        result += textOf(value)
       }
     }
     return result

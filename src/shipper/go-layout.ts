@@ -1,5 +1,6 @@
 /** Go's date layouts: `2006-01-02T15:04:05Z07:00` shows how the second of January 2006 is written. `UNIX` and `UNIX_MS` are numbers. */
-import { civilOf, dayOf, daysIn, msOfDay } from '../wire/calendar.ts'
+import { isNumeric } from '../text/numbers.ts'
+import { civilOf, dayOf, daysIn, msMax, msOfDay } from '../wire/calendar.ts'
 import type { Value } from './event.ts'
 
 type Layout = (value: Value) => { ms: number; isLocal: boolean } | undefined
@@ -37,8 +38,9 @@ const parts: readonly (readonly [string, string, string])[] = [
 export function goLayout(layout: string, nowMs: () => number): Layout {
   if (layout === 'UNIX' || layout === 'UNIX_MS')
     return (value) => {
-      const number = typeof value === 'string' && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value
-      return typeof number === 'number' ? { ms: Math.floor(layout === 'UNIX' ? number * 1000 : number), isLocal: false } : undefined
+      if (typeof value === 'string' ? !/^-?\d+(?:\.\d+)?$/.test(value) : !isNumeric(value)) return undefined
+      const ms = Math.floor(Number(value) * (layout === 'UNIX' ? 1000 : 1))
+      return Math.abs(ms) <= msMax ? { ms, isLocal: false } : undefined
     }
   let source = ''
   const names: string[] = []

@@ -3,11 +3,13 @@
  * setting or the environment, and values follow YAML 1.1 (`yes` is true, `010` is 8).
  */
 import { isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Node } from 'yaml'
+import { writeJson } from '../text/json.ts'
+import { integerOf } from '../text/numbers.ts'
 import { nearest } from '../wire/near.ts'
 
 export class ShipperConfigError extends Error {}
 
-export type Setting = string | number | boolean | null | readonly Setting[] | SettingTree
+export type Setting = string | number | bigint | boolean | null | readonly Setting[] | SettingTree
 export interface SettingTree {
   readonly [name: string]: Setting
 }
@@ -31,7 +33,7 @@ export function readSettingsList(text: string, file: string): readonly Setting[]
 function readYaml(given: string, file: string): Setting | undefined {
   const text = cleaned(given)
   // Of settings with the same name the last one counts, as in Filebeat.
-  const document = parseDocument(text, { version: '1.1', merge: false, uniqueKeys: false })
+  const document = parseDocument(text, { version: '1.1', merge: false, uniqueKeys: false, intAsBigInt: true })
   const [error] = document.errors
   if (error?.code === 'MULTIPLE_DOCS')
     throw new ShipperConfigError(`${file}:${error.linePos?.[0].line}: a second document begins here (---); a configuration has only one`)
@@ -68,6 +70,7 @@ class Reader {
       return this.valueOf(target as Node)
     }
     if (isSeq(node)) return node.items.map((item) => this.valueOf(item as Node))
+    if (isScalar(node) && typeof node.value === 'bigint') return integerOf(node.value)
     if (isScalar(node)) return node.value instanceof Date ? String(node.source) : ((node.value ?? null) as Setting)
     if (!isMap(node)) return this.#fail('a value was expected', node)
     const inherited: Record<string, Setting> = {}
@@ -237,7 +240,7 @@ export class Section {
   }
   fail(name: string, found: Setting, wanted: string): never {
     throw new ShipperConfigError(
-      `${this.name ? `${this.name}.` : ''}${name}: ${JSON.stringify(found).slice(0, 100)} was found, ${wanted} is needed`,
+      `${this.name ? `${this.name}.` : ''}${name}: ${writeJson(found).slice(0, 100)} was found, ${wanted} is needed`,
     )
   }
 }

@@ -38,6 +38,8 @@ export function weekdayOf(day: number): number {
 }
 
 export const msOfDay = 86_400_000
+/** No time is further from 1970. It is the limit of JavaScript's dates. */
+export const msMax = 100_000_000 * msOfDay
 const digits = (value: number, count: number): string => String(value).padStart(count, '0')
 
 /** `2026-12-18T23:50:21.000Z` */

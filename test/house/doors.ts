@@ -1,6 +1,6 @@
 /**
- * Which room may import which. A room's own files and subfolders are always allowed. `wire` and the interfaces of `host` are open to every
- * room, `kafka/protocol` and `kafka/config` to every room below `kafka`.
+ * Which room may import which. A room's own files and subfolders are always allowed. `wire`, `text` and the interfaces of `host` are open
+ * to every room, `kafka/protocol` and `kafka/config` to every room below `kafka`.
  */
 export interface Door {
   room: string
@@ -11,6 +11,7 @@ export interface Door {
 
 export const doors: readonly Door[] = [
   { room: 'wire', may: [] },
+  { room: 'text', may: [] },
   { room: 'host', may: [] },
   { room: 'security', may: [] },
   { room: 'metrics', may: [] },

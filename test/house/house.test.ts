@@ -42,6 +42,7 @@ test('every file belongs to a room of the table', () => {
   expect(files.filter((path) => roomOf(path) === undefined)).toEqual([])
 })
 
+const groundRooms: readonly (string | undefined)[] = ['wire', 'text', 'host']
 const interfacesOfHost = ['host.ts', 'http.ts', 'logger.ts', 'logger-levels.ts', 'seldom.ts', 'few-lines.ts'].map((file) => `host/${file}`)
 test('imports use only the doors in the table', () => {
   const broken: string[] = []
@@ -52,14 +53,13 @@ test('imports use only the doors in the table', () => {
       if (!from.startsWith('.')) continue
       const target = relative(source, resolve(source, dirname(path), from)).replaceAll('\\', '/')
       const other = roomOf(target)
-      const open =
-        other === room || other === 'wire' || other === 'host' || may.includes('*') || (other !== undefined && may.includes(other))
+      const open = other === room || groundRooms.includes(other) || may.includes('*') || (other !== undefined && may.includes(other))
       const wing =
         room?.startsWith('kafka/') &&
         (other === 'kafka/protocol' || other === 'kafka/config') &&
         room !== 'kafka/protocol' &&
         room !== 'kafka/config'
-      const ground = (room === 'wire' || room === 'host') && other !== room
+      const ground = groundRooms.includes(room) && other !== room
       if (ground || !(open || wing)) broken.push(`${path} imports ${target}`)
       if (other === 'host' && !interfacesOfHost.includes(target) && room !== 'host' && !may.includes('*') && !worldly.includes(room ?? ''))
         broken.push(`${path} imports ${target}, and may only know the interfaces`)

@@ -1,5 +1,6 @@
 /** Runs the filter section of a configuration with a fixed clock and without random numbers. */
 import { readFileSync } from 'node:fs'
+import { readJson, writeJson } from '../../src/text/json.ts'
 import { silentLogger } from '../../src/host/logger.ts'
 import { Event, type Fields } from '../../src/processor/event/event.ts'
 import { FieldReferences } from '../../src/processor/event/field-reference.ts'
@@ -33,18 +34,22 @@ export function contextWith(changes: Partial<PipelineContext> = {}): PipelineCon
     ...changes,
   }
 }
-export function filtered(config: string, events: readonly object[], context = contextWith()): Fields[] {
+export const filtered = (config: string, events: readonly object[], context = contextWith()): Fields[] =>
+  filteredTexts(
+    config,
+    events.map((event) => writeJson(event)),
+    context,
+  ).map((text) => JSON.parse(text) as Fields)
+
+/** The same with events as JSON texts, in which numbers have their kind. */
+export function filteredTexts(config: string, events: readonly string[], context = contextWith()): string[] {
   const { filter } = parsePipeline([{ file: 'test.conf', text: config }])
   const section = new Section(filter, context, (node, index) => filterOf(node, context, index))
-  const out: Fields[] = []
-  const take = (done: Event): void => {
-    const result = JSON.parse(JSON.stringify(done)) as Fields
-    out.push(
-      Object.keys(done.metadata).length > 0 ? { ...result, '@metadata': JSON.parse(JSON.stringify(done.metadata)) as Fields } : result,
-    )
-  }
-  for (const fields of events) {
-    section.add(new Event(context.references, structuredClone(fields) as Fields, nowMs))
+  const out: string[] = []
+  const take = ({ fields, metadata }: Event): void =>
+    void out.push(writeJson(Object.keys(metadata).length > 0 ? { ...fields, '@metadata': metadata } : fields))
+  for (const text of events) {
+    section.add(new Event(context.references, readJson(text) as Fields, nowMs))
     section.work(take)
   }
   const flushing = section.flush(true)

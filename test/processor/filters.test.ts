@@ -157,7 +157,6 @@ describe('unusual values, as in Logstash', () => {
     ['csv { }', { message: 'a,b\nc,d' }, { column1: 'a', column2: 'b' }],
     ['csv { convert => { "column1" => "integer" "column2" => "boolean" } }', { message: '12x,TRUE' }, { column1: '12x', column2: true }],
     ['csv { }', { message: '' }, { tags: ['_csvparsefailure'] }],
-    ['json { source => "message" }', { message: '{"id":9007199254740993,"n":5}' }, { id: '9007199254740993', n: 5 }],
     ['json { source => "message" }', { message: '{"[a][b]":1}' }, { a: { b: 1 } }],
     ['grok { match => { "message" => "%{INT:n:int} %{INT:n:int}" } }', { message: '1 2' }, { n: 1 }],
     ['grok { match => { "message" => "%{WORD:w}(?: %{INT:i})?" } keep_empty_captures => true }', { message: 'a' }, { w: 'a', i: null }],

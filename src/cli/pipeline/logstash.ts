@@ -8,6 +8,7 @@ import { consoleLogger } from '../../host/logger.ts'
 import { nodeDatagrams } from '../../host/node-datagrams.ts'
 import { nodeHttpClient } from '../../host/node-http.ts'
 import { nodeHttpListener } from '../../host/node-http-server.ts'
+import { nodeUserCode } from '../../host/node-user-code.ts'
 import { nodeWatchdog } from '../../host/node-watchdog.ts'
 import { nodeHost } from '../../host/node.ts'
 import type { Logger } from '../../host/host.ts'
@@ -81,6 +82,7 @@ function worldOf(settings: LogstashSettings, io: ToolIo, logger: Logger): Omit<P
     datagrams: nodeDatagrams,
     glob: (pattern) => glob(pattern.replaceAll('\\', '/'), { absolute: true, expandDirectories: false }),
     watchdog: nodeWatchdog(),
+    userCode: nodeUserCode,
     addresses: new PipelineAddresses(),
     stdin: io.input,
     // The next batch waits until this one is written, so that a slow reader does not fill the memory.

@@ -1,11 +1,11 @@
+import { readJson, writeJson } from '../../text/json.ts'
 import { isFields, type Event, type Fields, type Value } from '../event/event.ts'
-import { parseJson } from '../json-text.ts'
 import type { Settings } from '../settings.ts'
 import type { Codec, CodecFactory, EmitFields } from './codec-interface.ts'
 import { charsetOf } from './charset.ts'
 import { Lines } from './lines.ts'
 
-const jsonOf = (event: Event): string => JSON.stringify(event)
+const jsonOf = (event: Event): string => writeJson(event.fields)
 
 /** Decodes JSON: an object becomes an event, and a list one event for each of its objects. */
 function reader(settings: Settings, keepsOriginal: boolean): (text: string, emit: EmitFields) => void {
@@ -17,7 +17,7 @@ function reader(settings: Settings, keepsOriginal: boolean): (text: string, emit
   return (text, emit) => {
     let value: Value
     try {
-      value = parseJson(text)
+      value = readJson(text) as Value
     } catch {
       return emit({ message: text, tags: ['_jsonparsefailure'] })
     }

@@ -1,5 +1,5 @@
 import { isFields, type Value } from '../event/event.ts'
-import { Timestamp } from '../event/timestamp.ts'
+import { textOf } from '../event/template.ts'
 import type { Codec, CodecFactory } from './codec-interface.ts'
 
 /** Prints events for people, in the format of Ruby's awesome_print. */
@@ -23,17 +23,16 @@ function asRubyDebug(value: Value, depth: number): string {
   const indent = '    '.repeat(depth + 1)
   const end = '    '.repeat(depth)
   if (value === null) return 'nil'
-  if (value instanceof Timestamp) return value.toString()
   if (typeof value === 'string') return JSON.stringify(value)
   if (Array.isArray(value)) {
     const digits = String(value.length - 1).length
     const items = value.map((item, index) => `${indent}[${String(index).padStart(digits)}] ${asRubyDebug(item, depth + 1)}`)
     return items.length === 0 ? '[]' : `[\n${items.join(',\n')}\n${end}]`
   }
-  if (!isFields(value)) return String(value)
+  if (!isFields(value)) return textOf(value)
   const names = Object.keys(value)
   if (names.length === 0) return '{}'
-  const width = Math.max(...names.map((name) => name.length)) + 2
+  const width = names.reduce((longest, name) => Math.max(longest, name.length), 0) + 2
   const fields = names.map((name) => `${indent}${`"${name}"`.padStart(width)} => ${asRubyDebug(value[name], depth + 1)}`)
   return `{\n${fields.join(',\n')}\n${end}}`
 }

@@ -1,8 +1,10 @@
 /** An event of a pipeline: its fields, and metadata that outputs can use but do not write. */
+import { putMember } from '../../text/json.ts'
+import { Float, type Numeric } from '../../text/numbers.ts'
 import { FieldReferenceError, type FieldReferences } from './field-reference.ts'
 import { Timestamp } from './timestamp.ts'
 
-export type Value = string | number | boolean | null | Timestamp | Value[] | Fields
+export type Value = string | Numeric | boolean | null | Timestamp | Value[] | Fields
 export interface Fields {
   [name: string]: Value
 }
@@ -14,12 +16,9 @@ export function fieldOf(fields: Fields, name: string): Value | undefined {
   if (typeof value === 'function') return undefined
   return name === '__proto__' && !Object.hasOwn(fields, name) ? undefined : (value as Value | undefined)
 }
-export function putField(fields: Fields, name: string, value: Value): void {
-  if (name === '__proto__') Object.defineProperty(fields, name, { value, writable: true, enumerable: true, configurable: true })
-  else fields[name] = value
-}
+export const putField: (fields: Fields, name: string, value: Value) => void = putMember
 export function isFields(value: Value | undefined): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Timestamp)
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Timestamp) && !(value instanceof Float)
 }
 /** A deep copy. */
 export function copyOf(value: Value): Value {

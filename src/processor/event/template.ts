@@ -2,6 +2,8 @@
  * Texts with references to fields: `%{[user][name]}`, `%{+YYYY.MM.dd}` (the event's time), `%{+%s}` (the same in seconds),
  * `%{{yyyy-MM-dd}}` (the same with the letters of `java.time`), `%{{TIME_NOW}}`.
  */
+import { writeJson } from '../../text/json.ts'
+import { Float, floatOf, isInteger } from '../../text/numbers.ts'
 import { DateFormat } from './date-format.ts'
 import { isFields, type Event, type Value } from './event.ts'
 import { Timestamp } from './timestamp.ts'
@@ -76,5 +78,14 @@ export function textOf(value: Value): string {
   if (value === null) return ''
   if (Array.isArray(value)) return value.map(textOf).join(',')
   if (value instanceof Timestamp) return value.toString()
-  return isFields(value) ? JSON.stringify(value) : String(value)
+  if (value instanceof Float || (typeof value === 'number' && !isInteger(value))) return floatText(value)
+  return isFields(value) ? writeJson(value) : String(value)
+}
+/** As Ruby writes a float: `5.0`, `1.0e-05`, `1.0e+16`. Digits that a double lacks are kept. */
+function floatText(float: number | Float): string {
+  const value = Number(float)
+  if (!Number.isFinite(value) || (float instanceof Float && !Number.isInteger(value) && !/e/i.test(float.text))) return String(float)
+  if (value === 0 || (Math.abs(value) >= 1e-4 && Math.abs(value) < 1e16)) return String(floatOf(value))
+  const [, digits, sign, exponent] = /^(.*)e([+-])(\d+)$/.exec(value.toExponential())!
+  return `${digits.includes('.') ? digits : `${digits}.0`}e${sign}${exponent.padStart(2, '0')}`
 }

@@ -3,7 +3,7 @@ import { Template } from '../event/template.ts'
 import { Timestamp } from '../event/timestamp.ts'
 import { expressionLimitMs, type Filter, type FilterFactory, type PipelineContext } from '../filter.ts'
 import { compileRuby, type Scope } from '../ruby/compile.ts'
-import { isObject, numberOf, plainOf, textFrom, type RubyObject } from '../ruby/methods.ts'
+import { numberOf, plainOf, RubyObject, textFrom } from '../ruby/methods.ts'
 import type { Settings } from '../settings.ts'
 
 const timeoutSecondsDefault = 1_800
@@ -125,7 +125,7 @@ export const aggregate: FilterFactory = (settings, context) => {
         ['event', objectOf(event)],
         ['map', task.map],
         ['map_meta', metaOf(task)],
-        ['new_event_block', { methods: { call: (made: unknown) => emit(eventOf(made)) } }],
+        ['new_event_block', new RubyObject({ call: (made: unknown) => emit(eventOf(made)) })],
       ]),
     )
     if (endsTask) tasks.all.delete(id)
@@ -164,26 +164,24 @@ function objectOf(event: Event): RubyObject {
     'timestamp': () => event.timestamp ?? null,
     'to_hash': () => event.fields,
   }
-  return Object.assign({ methods }, { [eventKey]: event })
+  return Object.assign(new RubyObject(methods), { [eventKey]: event })
 }
 function eventOf(made: unknown): Event {
-  const event = isObject(made) ? (made as unknown as Record<symbol, Event | undefined>)[eventKey] : undefined
+  const event = made instanceof RubyObject ? (made as unknown as Record<symbol, Event | undefined>)[eventKey] : undefined
   if (!event) throw new Error('new_event_block.call takes an event: LogStash::Event.new(…)')
   return event
 }
 function metaOf(task: Task): RubyObject {
   const seconds = (value: unknown): number | undefined => (value === null ? undefined : numberOf(value))
-  return {
-    methods: {
-      'task_id': () => task.id,
-      'creation_timestamp': () => new Timestamp(task.createdMs),
-      'lastevent_timestamp': () => new Timestamp(task.lastMs),
-      'timeout': () => task.timeout ?? null,
-      'timeout=': (value: unknown) => (task.timeout = seconds(value)),
-      'inactivity_timeout': () => task.inactivityTimeout ?? null,
-      'inactivity_timeout=': (value: unknown) => (task.inactivityTimeout = seconds(value)),
-    },
-  }
+  return new RubyObject({
+    'task_id': () => task.id,
+    'creation_timestamp': () => new Timestamp(task.createdMs),
+    'lastevent_timestamp': () => new Timestamp(task.lastMs),
+    'timeout': () => task.timeout ?? null,
+    'timeout=': (value: unknown) => (task.timeout = seconds(value)),
+    'inactivity_timeout': () => task.inactivityTimeout ?? null,
+    'inactivity_timeout=': (value: unknown) => (task.inactivityTimeout = seconds(value)),
+  })
 }
 function compiled(settings: Settings, context: PipelineContext, name: string, text: string): (scope: Scope) => unknown {
   try {

@@ -1,4 +1,5 @@
 /** Converts values to other types as Ruby does. A `ConversionError` reports a text that is not a number. */
+import { floatOf, integerIn, integerOf, isNumeric } from '../../text/numbers.ts'
 import { isFields, type Value } from '../event/event.ts'
 import { textOf } from '../event/template.ts'
 
@@ -6,15 +7,15 @@ class ConversionError extends Error {}
 
 const conversions = {
   string: (value: Value): Value => textOf(value),
-  integer: integerIn,
-  float: (value: Value): Value => numberIn(value),
+  integer: wholeIn,
+  float: (value: Value): Value => floatOf(numberIn(value)),
   boolean: (value: Value): Value => {
     const text = textOf(value)
     if (/^(?:true|t|yes|y|1|1\.0)$/i.test(text)) return true
     return /^(?:false|f|no|n|0|0\.0|)$/i.test(text) ? false : value
   },
-  integer_eu: (value: Value): Value => integerIn(european(value)),
-  float_eu: (value: Value): Value => numberIn(european(value)),
+  integer_eu: (value: Value): Value => wholeIn(european(value)),
+  float_eu: (value: Value): Value => floatOf(numberIn(european(value))),
 } as const
 type Conversion = keyof typeof conversions
 export const isConversion = (name: string): name is Conversion => Object.hasOwn(conversions, name)
@@ -26,7 +27,7 @@ function european(value: Value): Value {
 /** Parses a text like Ruby's `Float`: `1_000`, `.5`, `1e3` and `0x1.8p1` are numbers, `1.` is not. */
 function numberIn(value: Value): number {
   if (typeof value === 'boolean') return value ? 1 : 0
-  if (typeof value === 'number') return value
+  if (isNumeric(value) && Number.isFinite(Number(value))) return Number(value)
   const text = plain(value)
   const [, sign, whole, fraction = '', exponent = '0'] = /^([+-]?)0x([0-9a-f]+)(?:\.([0-9a-f]+))?(?:p([+-]?\d+))?$/.exec(text) ?? []
   if (whole !== undefined)
@@ -38,20 +39,16 @@ function numberIn(value: Value): number {
 const plain = (value: Value): string => textOf(value).trim().replaceAll(',', '').toLowerCase()
 
 const radixes: Readonly<Record<string, string>> = { '0x': '0x', '0b': '0b', '0o': '0o', '0': '0o' }
-/**
- * Parses a text like Ruby's `Integer`: a leading 0 means octal digits, so `08` is invalid. Integers that JavaScript cannot represent stay
- * texts with all their digits.
- */
-function integerIn(value: Value): Value {
-  const number = numberIn(value)
-  if (typeof value !== 'string' || value.includes('.')) return Math.trunc(number)
+/** Parses a text like Ruby's `Integer`: a leading 0 means octal digits, so `08` is invalid. */
+function wholeIn(value: Value): Value {
+  if (typeof value === 'bigint') return value
+  if (typeof value !== 'string' || value.includes('.')) return integerOf(numberIn(value))
   const [, sign, hex, other, digits] =
     /^([+-]?)(?:(0x)(?=[\da-f])|(0b|0o|0(?=\d))?(?=[\d_]+$))([\da-f]+(?:_[\da-f]+)*)$/.exec(plain(value)) ?? []
   const radix = hex ?? other ?? ''
-  const whole = digits === undefined ? NaN : Number((radixes[radix] ?? '') + digits.replaceAll('_', ''))
-  if (Number.isNaN(whole)) throw new ConversionError(`${JSON.stringify(value).slice(0, 100)} is not an integer`)
-  if (!Number.isSafeInteger(whole) && radix === '') return sign + digits.replaceAll('_', '')
-  return sign === '-' && whole !== 0 ? -whole : whole
+  const text = digits === undefined ? 'none' : (radixes[radix] ?? '') + digits.replaceAll('_', '')
+  if (Number.isNaN(Number(text))) throw new ConversionError(`${JSON.stringify(value).slice(0, 100)} is not an integer`)
+  return radix === '' ? integerIn(sign + text) : integerOf(sign === '-' ? -BigInt(text) : BigInt(text))
 }
 /** Converts a value or each item of a list. Returns undefined for an object, which cannot be converted. */
 export function converted(value: Value, to: Conversion): Value | undefined {

@@ -1,3 +1,4 @@
+import { floatOf, integerIn, integerOf } from '../../text/numbers.ts'
 import { putField, type Value } from '../event/event.ts'
 import { textOf } from '../event/template.ts'
 import { Timestamp } from '../event/timestamp.ts'
@@ -11,10 +12,11 @@ const conversions: Readonly<Record<string, Convert>> = {
   integer: (text) => {
     const [, sign, digits] = /^\s*([+-]?)(0x[0-9a-f]+|0b[01]+|0o?[0-7]+|0|[1-9]\d*(?:_\d+)*)\s*$/i.exec(text) ?? []
     if (digits === undefined) return text
-    const number = Number(digits.replaceAll('_', '').replace(/^0(?=[0-7])/, '0o'))
-    return Number.isSafeInteger(number) ? (sign === '-' ? -number : number) : text
+    const plain = digits.replaceAll('_', '').replace(/^0(?=[0-7])/, '0o')
+    return /^0./.test(plain) ? integerOf(sign === '-' ? -BigInt(plain) : BigInt(plain)) : integerIn(sign + plain)
   },
-  float: (text) => (/^\s*[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?\s*$/i.test(text) ? Number(text) : text),
+  float: (text) =>
+    /^\s*[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?\s*$/i.test(text) && Number.isFinite(Number(text)) ? floatOf(Number(text)) : text,
   boolean: (text) => ({ true: true, false: false })[text.trim().toLowerCase()] ?? text.trim().toLowerCase(),
   date: (text, { zones, localZone }) => {
     const day = /^\d{4}-\d\d-\d\d$/.test(text) ? Timestamp.parse(`${text}T00:00`) : undefined

@@ -1,4 +1,5 @@
-import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../../wire/calendar.ts'
+import { isNumeric } from '../../text/numbers.ts'
+import { civilOf, dayOf, daysIn, msMax, msOfDay, weekdayOf } from '../../wire/calendar.ts'
 import { DateFormat, DateFormatError } from '../event/date-format.ts'
 import type { Event, Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
@@ -46,7 +47,7 @@ export const date: FilterFactory = (settings, context) => {
     if (!zone.isPlain && !context.zones.has(named)) return undefined
     for (const reader of readers) {
       const ms = reader(value, named)
-      if (ms !== undefined) return ms
+      if (ms !== undefined && Math.abs(ms) <= msMax) return ms
     }
     return undefined
   }
@@ -78,16 +79,16 @@ function readerOf(format: string, locale: string, context: PipelineContext): Rea
 const secondsMax = 2 ** 31 - 1
 
 function seconds(value: Value): number | undefined {
-  if (typeof value !== 'string' && typeof value !== 'number') return undefined
+  if (typeof value !== 'string' && !isNumeric(value)) return undefined
   // By digits, because 1700000000.123 × 1000 is not an integer in floating point.
   const [, sign = '', whole, fraction = ''] = /^([+-]?)(\d+)(?:\.(\d+))?$/.exec(textOf(value)) ?? []
   if (whole === undefined || Number(whole) > secondsMax) return undefined
   const ms = Number(fraction.slice(0, 3).padEnd(3, '0'))
-  return sign === '-' ? -Number(whole) * 1000 + (typeof value === 'number' ? -ms : ms) : Number(whole) * 1000 + ms
+  return sign === '-' ? -Number(whole) * 1000 + (isNumeric(value) ? -ms : ms) : Number(whole) * 1000 + ms
 }
 function milliseconds(value: Value): number | undefined {
-  if (typeof value !== 'string' && typeof value !== 'number') return undefined
-  return typeof value === 'number' ? Math.trunc(value) : /^[+-]?\d+$/.test(textOf(value)) ? Number(textOf(value)) : undefined
+  if (typeof value !== 'string' && !isNumeric(value)) return undefined
+  return isNumeric(value) ? Math.trunc(Number(value)) : /^[+-]?\d+$/.test(textOf(value)) ? Number(textOf(value)) : undefined
 }
 /** TAI64N: 2^62 plus the seconds since 1970 in TAI, which was ten seconds ahead of UTC then, and nanoseconds. */
 function tai64(text: string): number | undefined {

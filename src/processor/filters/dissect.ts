@@ -1,4 +1,6 @@
-import type { Event } from '../event/event.ts'
+import { writeJson } from '../../text/json.ts'
+import { floatOf, integerIn, integerOf, isNumeric, type Numeric } from '../../text/numbers.ts'
+import type { Event, Value } from '../event/event.ts'
 import type { FilterFactory } from '../filter.ts'
 
 interface Part {
@@ -29,7 +31,7 @@ export const dissect: FilterFactory = (settings) => {
       const text = event.get(field)
       if (text === undefined) continue
       const values =
-        text === '' || text === null ? undefined : valuesIn(typeof text === 'object' ? JSON.stringify(text) : String(text), head, parts)
+        text === '' || text === null ? undefined : valuesIn(typeof text === 'object' ? writeJson(text) : String(text), head, parts)
       if (values) keep(event, parts, values)
       else {
         isWhole = false
@@ -42,12 +44,20 @@ export const dissect: FilterFactory = (settings) => {
         event.tag(`_dataconversionnullvalue_${field}_${type}`)
         continue
       }
-      const number = typeof value === 'string' && !/^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(value) ? NaN : Number(value)
-      if (Number.isNaN(number)) event.tag(`_dataconversionuncoercible_${field}_${type}`)
-      else event.set(field, type === 'int' ? Math.trunc(number) : number)
+      const number = converted(value, type)
+      if (number === undefined) event.tag(`_dataconversionuncoercible_${field}_${type}`)
+      else event.set(field, number)
     }
     return isWhole
   }
+}
+
+function converted(value: Value, type: 'int' | 'float'): Numeric | undefined {
+  const text = typeof value === 'string' || isNumeric(value) ? String(value) : ''
+  const [number, whole, exponent] = /^(?:([+-]?\d+)(?:\.\d*)?|[+-]?\.\d+)(e[+-]?\d+)?$/i.exec(text) ?? []
+  if (type === 'int' && whole !== undefined && exponent === undefined) return integerIn(whole)
+  if (number === undefined || !Number.isFinite(Number(text))) return undefined
+  return type === 'int' ? integerOf(Number(text)) : floatOf(Number(text))
 }
 
 function partsOf(mapping: string, fail: (reason: string) => never): { head: string; parts: readonly Part[] } {

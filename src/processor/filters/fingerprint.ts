@@ -1,4 +1,5 @@
 import { createHash, createHmac } from 'node:crypto'
+import { isInteger } from '../../text/numbers.ts'
 import { isFields, type Value } from '../event/event.ts'
 import { textOf } from '../event/template.ts'
 import { wantsEcs, type FilterFactory } from '../filter.ts'
@@ -25,7 +26,7 @@ export const fingerprint: FilterFactory = (settings, context) => {
       : 0
   const sum = (value: Value): Value => {
     if (method === 'MURMUR3' || method === 'MURMUR3_128') {
-      const bytes = Number.isInteger(value) ? integerBytes(value as number, method === 'MURMUR3_128') : Buffer.from(asRuby(value))
+      const bytes = isInteger(value) ? integerBytes(value, method === 'MURMUR3_128') : Buffer.from(asRuby(value))
       return method === 'MURMUR3' ? murmur3(bytes) : murmur3Wide(bytes, 2).toString(encoding)
     }
     if (method === 'IPV4_NETWORK') return networkOf(textOf(value), prefixLength)
@@ -60,11 +61,11 @@ export const fingerprint: FilterFactory = (settings, context) => {
 }
 
 /** The bytes that the Ruby library hashes: little-endian, with `isWide` in 32 bits if the value fits, else in 64. */
-function integerBytes(value: number, isWide: boolean): Buffer {
-  const isShort = isWide && Math.abs(value) < 2 ** 31
+function integerBytes(value: number | bigint, isWide: boolean): Buffer {
+  const isShort = isWide && Math.abs(Number(value)) < 2 ** 31
   const bytes = Buffer.alloc(isShort ? 4 : 8)
-  if (isShort) bytes.writeInt32LE(value)
-  else bytes.writeBigInt64LE(BigInt(value))
+  if (isShort) bytes.writeInt32LE(Number(value))
+  else bytes.writeBigInt64LE(BigInt.asIntN(64, BigInt(value)))
   return bytes
 }
 function networkOf(address: string, prefixLength: number): string {

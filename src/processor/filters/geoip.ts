@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module'
 import { isIP } from 'node:net'
-import type { Value } from '../event/event.ts'
+import { floatOf } from '../../text/numbers.ts'
+import { copyOf, type Value } from '../event/event.ts'
 import { textOf } from '../event/template.ts'
 import { wantsEcs, type FilterFactory } from '../filter.ts'
 
@@ -34,6 +35,7 @@ interface Found {
 }
 
 const trait = ({ record }: Found, name: string): Value | undefined => (record.traits?.[name] ?? record[name]) as Value | undefined
+const degrees = (value: number | undefined): Value | undefined => (value === undefined ? undefined : floatOf(value))
 const flag =
   (name: string) =>
   (found: Found): Value =>
@@ -70,10 +72,10 @@ const fields = {
     ({ record: { location } }) =>
       location?.latitude === undefined || location.longitude === undefined
         ? undefined
-        : { lat: location.latitude, lon: location.longitude },
+        : { lat: floatOf(location.latitude), lon: floatOf(location.longitude) },
   ],
-  latitude: ['[geo][location][lat]', '[latitude]', ({ record }) => record.location?.latitude],
-  longitude: ['[geo][location][lon]', '[longitude]', ({ record }) => record.location?.longitude],
+  latitude: ['[geo][location][lat]', '[latitude]', ({ record }) => degrees(record.location?.latitude)],
+  longitude: ['[geo][location][lon]', '[longitude]', ({ record }) => degrees(record.location?.longitude)],
   organization: ['[mmdb][organization]', '[organization]', (found) => trait(found, 'organization')],
   network: ['[ip_traits][network]', '[network]', ({ network }) => network],
   hosting_provider: ['[ip_traits][hosting_provider]', '[hosting_provider]', flag('is_hosting_provider')],
@@ -170,7 +172,7 @@ export const geoip: FilterFactory = (settings, context) => {
       known.set(address, (found = address === '' ? [] : lookUp(address)))
     }
     if (address !== '' && !event.has(outer)) event.set(outer, {})
-    for (const [name, result] of found) event.set(name, typeof result === 'object' ? structuredClone(result) : result)
+    for (const [name, result] of found) event.set(name, copyOf(result))
     if (found.length === 0) for (const tag of failureTags) event.tag(tag)
     return found.length > 0
   }

@@ -1,7 +1,7 @@
+import { readJson, writeJson } from '../../text/json.ts'
 import { isFields, type Value } from '../event/event.ts'
 import { Timestamp } from '../event/timestamp.ts'
 import type { FilterFactory } from '../filter.ts'
-import { parseJson } from '../json-text.ts'
 
 /** Parses a field that contains JSON. */
 export const json: FilterFactory = (settings, { nowMs, logger }) => {
@@ -19,7 +19,7 @@ export const json: FilterFactory = (settings, { nowMs, logger }) => {
     }
     let found: Value | undefined
     try {
-      if (typeof text === 'string') found = parseJson(text)
+      if (typeof text === 'string') found = readJson(text) as Value
     } catch {
       if (skipsInvalid) return false
     }
@@ -34,7 +34,7 @@ export const json: FilterFactory = (settings, { nowMs, logger }) => {
         const timestamp = typeof time === 'string' ? Timestamp.parse(time) : undefined
         event.set('@timestamp', timestamp ?? new Timestamp(nowMs()))
         if (timestamp) return true
-        event.set('_@timestamp', typeof time === 'string' ? time : JSON.stringify(time))
+        event.set('_@timestamp', typeof time === 'string' ? time : writeJson(time))
         event.tag('_timestampparsefailure')
       }
       return true

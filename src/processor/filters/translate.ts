@@ -1,8 +1,9 @@
 import { parse } from 'yaml'
+import { floatOf, integerOf } from '../../text/numbers.ts'
+import { readJson } from '../../text/json.ts'
 import { copyOf, isFields, type Event, type Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import { expressionLimitMs, wantsEcs, type Filter, type FilterFactory } from '../filter.ts'
-import { parseJson } from '../json-text.ts'
 import type { Setting } from '../language/ast.ts'
 import { rubyRegExp } from '../ruby-regexp.ts'
 import { separatedValues } from '../separated-values.ts'
@@ -124,6 +125,9 @@ function valueOf(setting: Setting): Value {
   }
 }
 
+const withKinds = (_: unknown, value: unknown): unknown =>
+  typeof value === 'bigint' ? integerOf(value) : typeof value === 'number' ? floatOf(value) : value
+
 function dictionaryIn(path: string, text: string, fail: (reason: string) => never): Iterable<readonly [string, Value]> {
   if (/\.csv$/i.test(path))
     return text.split(/\r\n|\n|\r/).flatMap((line, index): [string, Value][] => {
@@ -134,11 +138,10 @@ function dictionaryIn(path: string, text: string, fail: (reason: string) => neve
   if (!/\.(?:json|ya?ml)$/i.test(path)) return fail(`dictionary_path ${path}: the file name must end in .json, .csv, .yml or .yaml`)
   let read: unknown
   try {
-    read = /\.json$/i.test(path) ? parseJson(text) : parse(text, { version: '1.1' })
+    read = /\.json$/i.test(path) ? readJson(text) : parse(text, withKinds, { version: '1.1', intAsBigInt: true })
   } catch (error) {
     return fail(`dictionary_path ${path}: ${(error as Error).message}`)
   }
-  if (typeof read !== 'object' || read === null || Array.isArray(read))
-    return fail(`dictionary_path ${path}: it contains no keys and values`)
+  if (!isFields(read as Value)) return fail(`dictionary_path ${path}: it contains no keys and values`)
   return Object.entries(read as Record<string, Value>)
 }

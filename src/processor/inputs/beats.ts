@@ -1,7 +1,9 @@
+import { readJson } from '../../text/json.ts'
 import { LumberjackReceiver } from '../../lumberjack/receiver.ts'
 import type { Codec } from '../codecs/codec-interface.ts'
 import { codecOf } from '../codecs/codec.ts'
 import { copyOf, isFields, type Event, type Fields, type Value } from '../event/event.ts'
+import { textOf } from '../event/template.ts'
 import type { InputFactory } from '../plugin-io.ts'
 import { listenerTlsOf } from '../tls-settings.ts'
 
@@ -31,7 +33,7 @@ export const beats: InputFactory = (settings, io, make) => {
     const message = fields[line]
     delete fields[line]
     const tag = `beats_input_codec_${codecName}_applied`
-    return decoded(codec, String(message)).map((found, index) =>
+    return decoded(codec, textOf(message)).map((found, index) =>
       make(tagged({ ...found, ...(index === 0 ? fields : (copyOf(fields) as Fields)) }, tagsCodec, tag)),
     )
   }
@@ -66,7 +68,7 @@ function decoded(codec: Codec, message: string): Fields[] {
 }
 function fieldsOf(text: string): Fields {
   try {
-    const value = JSON.parse(text) as Value
+    const value = readJson(text) as Value
     if (isFields(value)) return value
   } catch {
     // After a closed connection the sender would repeat the same event for ever.

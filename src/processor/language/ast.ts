@@ -1,4 +1,5 @@
 /** The syntax tree of a pipeline's configuration. */
+import type { Numeric } from '../../text/numbers.ts'
 
 /** A position in a file. Line and column count from 1. */
 export interface Place {
@@ -12,7 +13,7 @@ export type SectionType = 'input' | 'filter' | 'output'
 /** The value of a setting. Numbers keep their text, because `5.0` and `5` differ in a condition. */
 export type Setting =
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'number'; readonly value: number; readonly text: string }
+  | { readonly kind: 'number'; readonly value: Numeric; readonly text: string }
   | { readonly kind: 'list'; readonly items: readonly Setting[] }
   | { readonly kind: 'hash'; readonly entries: readonly (readonly [string, Setting])[] }
   | { readonly kind: 'plugin'; readonly plugin: PluginNode }
@@ -35,7 +36,7 @@ export type Comparison = '==' | '!=' | '<' | '<=' | '>' | '>='
 export type Operand =
   | { readonly kind: 'field'; readonly reference: string }
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'number'; readonly value: number; readonly isFloat: boolean }
+  | { readonly kind: 'number'; readonly value: Numeric }
   | { readonly kind: 'list'; readonly items: readonly Operand[] }
 export type Condition =
   | { readonly kind: 'truthy'; readonly of: Operand }

@@ -8,6 +8,7 @@
  *
  * A bareword has at least two characters. A backslash in a text stays unchanged, unless `escapes` is true.
  */
+import { floatOf, integerIn } from '../../text/numbers.ts'
 import type { BranchNode, Comparison, Condition, Operand, Pipeline, Place, PluginNode, SectionType, Setting, Statement } from './ast.ts'
 import { PipelineConfigError } from './config-error.ts'
 
@@ -138,7 +139,8 @@ class Parser {
   }
   #simpleValue(): Setting | undefined {
     const number = this.#take(/-?[0-9]+(?:\.[0-9]*)?/y)
-    if (number !== undefined) return { kind: 'number', value: Number(number), text: number }
+    if (number !== undefined)
+      return { kind: 'number', value: number.includes('.') ? floatOf(Number(number)) : integerIn(number), text: number }
     const text = this.#quoted()
     return text === undefined ? undefined : { kind: 'text', text }
   }
@@ -312,7 +314,7 @@ function operandOf(value: Setting): Operand {
     case 'text':
       return value
     case 'number':
-      return { kind: 'number', value: value.value, isFloat: value.text.includes('.') }
+      return { kind: 'number', value: value.value }
     case 'list':
       return { kind: 'list', items: value.items.map(operandOf) }
     default:

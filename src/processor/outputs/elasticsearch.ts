@@ -1,3 +1,4 @@
+import { readJson, writeJson } from '../../text/json.ts'
 import { ElasticClient, type BulkAction } from '../../elastic/client.ts'
 import { isFields, type Event, type Fields } from '../event/event.ts'
 import { Template } from '../event/template.ts'
@@ -60,7 +61,7 @@ export const elasticsearch: OutputFactory = (settings, io) => {
       ...(kind === 'update' && { retryOnConflict }),
       // With this id, an event that is read again replaces its document.
       id: id?.of(event) ?? event.id,
-      source: kind === 'delete' ? '' : kind === 'update' ? update(event) : JSON.stringify(fields),
+      source: kind === 'delete' ? '' : kind === 'update' ? update(event) : writeJson(fields),
     }
   }
   return {
@@ -150,9 +151,9 @@ function updateOf(settings: Settings, io: PluginIo): (event: Event) => string {
   const lang = settings.text('script_lang', 'painless')
   const variable = settings.text('script_var_name', 'event')
   return (event) => {
-    const otherwise = (): unknown => (upsert ? JSON.parse(upsert.of(event)) : undefined)
-    if (!script) return JSON.stringify(asUpsert ? { doc: event, doc_as_upsert: true } : { doc: event, upsert: otherwise() })
-    return JSON.stringify({
+    const otherwise = (): unknown => (upsert ? readJson(upsert.of(event)) : undefined)
+    if (!script) return writeJson(asUpsert ? { doc: event, doc_as_upsert: true } : { doc: event, upsert: otherwise() })
+    return writeJson({
       script: {
         [type === 'inline' ? 'source' : 'id']: script.of(event),
         ...(type === 'inline' && { lang }),

@@ -1,4 +1,5 @@
 import { gzipSync } from 'node:zlib'
+import { writeJson } from '../../text/json.ts'
 import { isFields, type Event, type Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import type { Setting } from '../language/ast.ts'
@@ -53,8 +54,8 @@ export const http: OutputFactory = (settings, io) => {
 
   const bodyOf = (events: readonly Event[]): string => {
     const content = (event: Event): Value => (mapping ? mapping(event) : event.fields)
-    if (format === 'json_batch') return JSON.stringify(events.map(content))
-    if (format === 'json') return JSON.stringify(content(events[0]))
+    if (format === 'json_batch') return writeJson(events.map(content))
+    if (format === 'json') return writeJson(content(events[0]))
     if (format === 'message') return text.of(events[0])
     const fields = content(events[0])
     return new URLSearchParams(

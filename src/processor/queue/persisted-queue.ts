@@ -4,6 +4,7 @@
  * when it is read again, so it replaces its document in an index.
  */
 import { dirname, join } from 'node:path'
+import { readJson, writeJson } from '../../text/json.ts'
 import type { DiskFile, Host, Lock } from '../../host/host.ts'
 import { Event, type Fields } from '../event/event.ts'
 import type { FieldReferences } from '../event/field-reference.ts'
@@ -134,7 +135,7 @@ export class PersistedQueue {
     const records = events.map((event, index) => {
       const id = event.id ?? `${this.#queueId}-${this.#number + index}`
       const metadata = Object.keys(event.metadata).length > 0 ? { '@metadata': event.metadata } : {}
-      return recordOf(JSON.stringify({ id, fields: { ...event.fields, ...metadata } }))
+      return recordOf(writeJson({ id, fields: { ...event.fields, ...metadata } }))
     })
     await file.write(records, position)
     await file.sync()
@@ -160,7 +161,7 @@ export class PersistedQueue {
   async #read(deliver: Deliver): Promise<void> {
     const { host, references } = this.#options
     const make = (text: string): Event => {
-      const { id, fields } = JSON.parse(text) as { id: string; fields: Fields }
+      const { id, fields } = readJson(text, { anyDepth: true }) as { id: string; fields: Fields }
       const event = new Event(references, fields, host.clock.now())
       event.id = id
       return event

@@ -4,19 +4,8 @@
  */
 import { fieldOf, putField, type Fields } from '../event/event.ts'
 import { rubyRegExp } from '../ruby-regexp.ts'
-import {
-  callMethod,
-  compare,
-  floatOf,
-  isFloat,
-  isObject,
-  isSame,
-  isTruthy,
-  knownMethods,
-  numberOf,
-  textFrom,
-  type Block,
-} from './methods.ts'
+import { calculate } from './arithmetic.ts'
+import { callMethod, compare, isHash, isSame, isTruthy, knownMethods, numberOf, numericOf, textFrom, type Block } from './methods.ts'
 import { RubyError, tokensOf, type Token } from './tokens.ts'
 
 export type Scope = Map<string, unknown>
@@ -324,10 +313,8 @@ class Parser {
     const token = this.#token
     this.#at++
     switch (token.kind) {
-      case 'number': {
-        const value = token.isFloat ? floatOf(token.value) : token.value
-        return { get: () => value }
-      }
+      case 'number':
+        return { get: () => token.value }
       case 'text': {
         const parts = token.parts.map((part): Evaluate => {
           if (typeof part === 'string') return () => part
@@ -461,12 +448,12 @@ function itemOf(holder: unknown, index: unknown): unknown {
   if (Array.isArray(holder)) return (holder as unknown[]).at(numberOf(index)) ?? null
   if (typeof holder === 'string')
     return typeof index === 'string' ? (holder.includes(index) ? index : null) : (holder.at(numberOf(index)) ?? null)
-  if (typeof holder === 'object' && holder !== null && !isObject(holder)) return fieldOf(holder as Fields, textFrom(index)) ?? null
+  if (isHash(holder)) return fieldOf(holder, textFrom(index)) ?? null
   throw new RubyError(`${holder === null || holder === undefined ? 'nil' : 'the value'} has no item ${textFrom(index)}`)
 }
 function putItem(holder: unknown, index: unknown, value: unknown): void {
   if (Array.isArray(holder)) holder[numberOf(index) < 0 ? holder.length + numberOf(index) : numberOf(index)] = value
-  else if (typeof holder === 'object' && holder !== null && !isObject(holder)) putField(holder as Fields, textFrom(index), value as never)
+  else if (isHash(holder)) putField(holder, textFrom(index), value as never)
   else throw new RubyError(`${holder === null ? 'nil' : 'the value'} cannot store an item ${textFrom(index)}`)
 }
 function operate(operator: string, one: unknown, other: unknown): unknown {
@@ -508,22 +495,5 @@ function operate(operator: string, one: unknown, other: unknown): unknown {
   }
   if (operator === '-' && Array.isArray(one))
     return (one as unknown[]).filter((item) => !(other as unknown[]).some((each) => isSame(each, item)))
-  const [left, right] = [numberOf(one), numberOf(other)]
-  const hasFloat = isFloat(one) || isFloat(other)
-  const result = (value: number): unknown => (hasFloat ? floatOf(value) : value)
-  switch (operator) {
-    case '+':
-      return result(left + right)
-    case '-':
-      return result(left - right)
-    case '*':
-      return result(left * right)
-    case '/':
-      if (!hasFloat && right === 0) throw new RubyError('divided by 0')
-      return hasFloat ? floatOf(left / right) : Math.floor(left / right)
-    case '%':
-      return result(left - Math.floor(left / right) * right)
-    default:
-      return result(left ** right)
-  }
+  return calculate(operator, numericOf(one), numericOf(other))
 }

@@ -1,61 +1,54 @@
 /** The methods of Ruby's values that small snippets need. Strings and lists are those of JavaScript, and a hash is a `Fields` object. */
+import { writeJson } from '../../text/json.ts'
+import { compareNumbers, floatOf, integerIn, integerOf, isInteger, isNumeric, type Numeric } from '../../text/numbers.ts'
 import { fieldOf, isFields, putField, type Fields, type Value } from '../event/event.ts'
 import { textOf } from '../event/template.ts'
 import { Timestamp } from '../event/timestamp.ts'
+import { calculate } from './arithmetic.ts'
 import { RubyError } from './tokens.ts'
 
-/** A float without a fraction. It must stay a float, because 7.0 / 2 is 3.5 and 7 / 2 is 3. */
-class Float {
-  readonly value: number
-  constructor(value: number) {
-    this.value = value
-  }
-}
+type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>
 /** An object of the program, such as `event`, with its methods. */
-export interface RubyObject {
-  readonly methods: Readonly<Record<string, (...args: unknown[]) => unknown>>
+export class RubyObject {
+  readonly methods: Methods
+  constructor(methods: Methods) {
+    this.methods = methods
+  }
 }
 export type Block = (...args: unknown[]) => unknown
 type Method = (self: never, args: readonly unknown[], block: Block) => unknown
 
-export const isObject = (value: unknown): value is RubyObject => typeof value === 'object' && value !== null && 'methods' in value
+const isObject = (value: unknown): value is RubyObject => value instanceof RubyObject
+export const isHash = (value: unknown): value is Fields => isFields(value as Value) && !isObject(value)
 export const isTruthy = (value: unknown): boolean => value !== undefined && value !== null && value !== false
-export const numberOf = (value: unknown): number => {
-  if (typeof value === 'number') return value
-  if (value instanceof Float) return value.value
-  if (value instanceof Timestamp) return value.ms / 1000
+export function numericOf(value: unknown): Numeric {
+  if (isNumeric(value)) return value
+  if (value instanceof Timestamp) return floatOf(value.ms / 1000)
   throw new RubyError(`${shown(value)} is not a number`)
 }
-export const isFloat = (value: unknown): boolean =>
-  value instanceof Float || (typeof value === 'number' && !Number.isInteger(value)) || value instanceof Timestamp
-export const floatOf = (value: number): number | Float => (Number.isInteger(value) ? new Float(value) : value)
+export const numberOf = (value: unknown): number => Number(numericOf(value))
 /** Converts a value to one that an event can contain. */
 export function plainOf(value: unknown): Value {
   if (value === undefined) return null
-  if (value instanceof Float) return value.value
   if (Array.isArray(value)) return value.map(plainOf)
-  if (isFields(value as Value) && !isObject(value)) {
+  if (isHash(value)) {
     const fields: Fields = {}
-    for (const name of Object.keys(value as Fields)) putField(fields, name, plainOf((value as Fields)[name]))
+    for (const name of Object.keys(value)) putField(fields, name, plainOf(value[name]))
     return fields
   }
   if (isObject(value) || typeof value === 'function') throw new RubyError('an object cannot be a field')
   return value as Value
 }
-export function textFrom(value: unknown): string {
-  if (value instanceof Float) return value.value.toFixed(1)
-  return textOf(plainOf(value))
-}
-const shown = (value: unknown): string => (value === null || value === undefined ? 'nil' : JSON.stringify(plainOf(value)))
+export const textFrom = (value: unknown): string => textOf(plainOf(value))
+const shown = (value: unknown): string => (value === null || value === undefined ? 'nil' : writeJson(plainOf(value)))
 export function isSame(one: unknown, other: unknown): boolean {
-  if (one instanceof Float || other instanceof Float) return isNumber(one) && isNumber(other) && numberOf(one) === numberOf(other)
+  if (isNumeric(one) && isNumeric(other)) return compareNumbers(one, other) === 0
   if (one === other || (one ?? null) === (other ?? null)) return true
-  return typeof one === 'object' && typeof other === 'object' && JSON.stringify(plainOf(one)) === JSON.stringify(plainOf(other))
+  return typeof one === 'object' && typeof other === 'object' && writeJson(plainOf(one)) === writeJson(plainOf(other))
 }
-const isNumber = (value: unknown): boolean => typeof value === 'number' || value instanceof Float
 export function compare(one: unknown, other: unknown): number {
   if (typeof one === 'string' && typeof other === 'string') return one < other ? -1 : one > other ? 1 : 0
-  return numberOf(one) - numberOf(other)
+  return compareNumbers(numericOf(one), numericOf(other))
 }
 const pairs = (fields: Fields): [string, unknown][] => Object.entries(fields)
 const listOf = (value: unknown[] | Fields): unknown[] => (Array.isArray(value) ? value : pairs(value))
@@ -92,6 +85,10 @@ const each: Readonly<Record<string, Method>> = {
   'to_a': (self: unknown[] | Fields) => listOf(self),
   'sort_by': (self: unknown[] | Fields, _, block) => listOf(self).toSorted((one, other) => compare(given(block, one), given(block, other))),
 }
+function updated(self: Fields, other: Fields): Fields {
+  for (const name of Object.keys(other)) putField(self, name, other[name])
+  return self
+}
 const hash: Readonly<Record<string, Method>> = {
   ...each,
   'key?': (self: Fields, [name]) => Object.hasOwn(self, textFrom(name)),
@@ -106,8 +103,8 @@ const hash: Readonly<Record<string, Method>> = {
     return value
   },
   'merge': (self: Fields, [other]) => ({ ...self, ...(other as Fields) }),
-  'merge!': (self: Fields, [other]) => Object.assign(self, other),
-  'update': (self: Fields, [other]) => Object.assign(self, other),
+  'merge!': (self: Fields, [other]) => updated(self, other as Fields),
+  'update': (self: Fields, [other]) => updated(self, other as Fields),
   'clear': (self: Fields) => {
     for (const name of Object.keys(self)) delete self[name]
     return self
@@ -115,10 +112,6 @@ const hash: Readonly<Record<string, Method>> = {
   'select': (self: Fields, _, block) => Object.fromEntries(pairs(self).filter((pair) => isTruthy(given(block, pair)))),
   'reject': (self: Fields, _, block) => Object.fromEntries(pairs(self).filter((pair) => !isTruthy(given(block, pair)))),
   'to_h': (self: Fields) => self,
-}
-const sum = (items: readonly unknown[]): unknown => {
-  const total = items.reduce<number>((before, item) => before + numberOf(item), 0)
-  return items.some(isFloat) ? floatOf(total) : total
 }
 const list: Readonly<Record<string, Method>> = {
   ...each,
@@ -143,12 +136,12 @@ const list: Readonly<Record<string, Method>> = {
   'compact': (self: unknown[]) => self.filter((item) => item !== null && item !== undefined),
   'flatten': (self: unknown[]) => self.flat(Infinity),
   'join': (self: unknown[], [separator = '']) => self.map(textFrom).join(textFrom(separator)),
-  'sum': (self: unknown[]) => sum(self),
+  'sum': (self: unknown[]) => self.reduce<Numeric>((sum, item) => calculate('+', sum, numericOf(item)), 0),
   'max': (self: unknown[]) => self.toSorted(compare).at(-1) ?? null,
   'min': (self: unknown[]) => self.toSorted(compare)[0] ?? null,
   'to_h': (self: unknown[]) => Object.fromEntries(self as [string, unknown][]),
 }
-const numberIn = (text: string, pattern: RegExp): number => Number((pattern.exec(text)?.[0] ?? '0').replaceAll('_', ''))
+const digitsIn = (text: string, pattern: RegExp): string => (pattern.exec(text.trim())?.[0] ?? '0').replaceAll('_', '')
 const replaced = (self: string, pattern: unknown, by: unknown, isAll: boolean): string => {
   const text = textFrom(by)
   if (!(pattern instanceof RegExp))
@@ -168,8 +161,8 @@ const text: Readonly<Record<string, Method>> = {
   'strip': (self: string) => self.trim(),
   'chomp': (self: string) => self.replace(/\r?\n$/, ''),
   'reverse': (self: string) => [...self].toReversed().join(''),
-  'to_i': (self: string) => numberIn(self.trim(), /^[+-]?\d[\d_]*/),
-  'to_f': (self: string) => floatOf(numberIn(self.trim(), /^[+-]?\d[\d_]*(?:\.\d+)?(?:e[+-]?\d+)?/i)),
+  'to_i': (self: string) => integerIn(digitsIn(self, /^[+-]?\d[\d_]*/)),
+  'to_f': (self: string) => floatOf(Number(digitsIn(self, /^[+-]?\d[\d_]*(?:\.\d+)?(?:e[+-]?\d+)?/i))),
   'to_sym': (self: string) => self,
   'split': (self: string, [separator = ' ']) => (separator === ' ' ? self.trim().split(/\s+/) : self.split(separator as string | RegExp)),
   'include?': (self: string, [part]) => self.includes(textFrom(part)),
@@ -179,20 +172,22 @@ const text: Readonly<Record<string, Method>> = {
   'sub': (self: string, [pattern, by = '']) => replaced(self, pattern, by, false),
   'match?': (self: string, [pattern]) => (pattern as RegExp).test(self),
 }
+const rounded = (self: unknown, round: (value: number) => number): Numeric => (isInteger(self) ? self : integerOf(round(numberOf(self))))
 const number: Readonly<Record<string, Method>> = {
-  'to_i': (self: unknown) => Math.trunc(numberOf(self)),
+  'to_i': (self: unknown) => rounded(self, Math.trunc),
   'to_f': (self: unknown) => floatOf(numberOf(self)),
   'round': (self: unknown, [digits = 0]) => {
+    if (isInteger(self) && numberOf(digits) >= 0) return self
     const factor = 10 ** numberOf(digits)
     const value = Math.round(numberOf(self) * factor) / factor
-    return numberOf(digits) > 0 ? floatOf(value) : value
+    return numberOf(digits) > 0 ? floatOf(value) : integerOf(Math.round(value))
   },
-  'floor': (self: unknown) => Math.floor(numberOf(self)),
-  'ceil': (self: unknown) => Math.ceil(numberOf(self)),
-  'abs': (self: unknown) => Math.abs(numberOf(self)),
+  'floor': (self: unknown) => rounded(self, Math.floor),
+  'ceil': (self: unknown) => rounded(self, Math.ceil),
+  'abs': (self: unknown) => (numberOf(self) < 0 ? calculate('*', numericOf(self), -1) : numericOf(self)),
   'zero?': (self: unknown) => numberOf(self) === 0,
 }
-const nothing: Readonly<Record<string, Method>> = { to_a: () => [], to_i: () => 0, to_f: () => new Float(0) }
+const nothing: Readonly<Record<string, Method>> = { to_a: () => [], to_i: () => 0, to_f: () => floatOf(0) }
 const time: Readonly<Record<string, Method>> = { ...number, time: (self: unknown) => self, to_iso8601: (self: unknown) => textFrom(self) }
 
 /** The names of all methods. Others are refused when the configuration is read. */
@@ -205,19 +200,16 @@ function tableFor(value: unknown): Readonly<Record<string, Method>> {
   if (typeof value === 'string') return text
   if (Array.isArray(value)) return list
   if (value instanceof Timestamp) return time
-  if (typeof value === 'number' || value instanceof Float) return number
+  if (isNumeric(value)) return number
   return typeof value === 'object' ? hash : {}
 }
 function typeName(value: unknown): string[] {
   if (value === null || value === undefined) return ['NilClass']
   if (typeof value === 'string') return ['String']
   if (Array.isArray(value)) return ['Array']
-  if (isFloat(value)) return ['Float', 'Numeric']
-  return typeof value === 'number'
-    ? ['Integer', 'Fixnum', 'Numeric']
-    : typeof value === 'boolean'
-      ? [value ? 'TrueClass' : 'FalseClass']
-      : ['Hash']
+  if (isInteger(value)) return ['Integer', 'Fixnum', 'Numeric']
+  if (isNumeric(value) || value instanceof Timestamp) return ['Float', 'Numeric']
+  return typeof value === 'boolean' ? [value ? 'TrueClass' : 'FalseClass'] : ['Hash']
 }
 
 export function callMethod(self: unknown, name: string, args: readonly unknown[], block: Block): unknown {

@@ -1,9 +1,10 @@
 /** Splits Ruby code into tokens. Here-documents and `%w` are not supported. */
+import { floatOf, integerOf, type Numeric } from '../../text/numbers.ts'
 
 export class RubyError extends Error {}
 
 export type Token =
-  | { readonly kind: 'number'; readonly value: number; readonly isFloat: boolean }
+  | { readonly kind: 'number'; readonly value: Numeric }
   /** The parts of a string, and between them the code of each `#{…}`. */
   | { readonly kind: 'text'; readonly parts: readonly (string | { readonly code: string })[] }
   | { readonly kind: 'regexp'; readonly source: string; readonly flags: string }
@@ -42,7 +43,8 @@ export function tokensOf(code: string): Token[] {
       length = text.length
     } else if (/^\d/.test(rest)) {
       const [found] = /^(?:0x[0-9a-f]+|\d[\d_]*(?:\.\d+)?(?:e[+-]?\d+)?)/i.exec(rest)!
-      tokens.push({ kind: 'number', value: Number(found.replaceAll('_', '')), isFloat: !/^0x/i.test(found) && /[.e]/i.test(found) })
+      const digits = found.replaceAll('_', '')
+      tokens.push({ kind: 'number', value: /^(?:0x|\d+$)/i.test(digits) ? integerOf(BigInt(digits)) : floatOf(Number(digits)) })
       length = found.length
     } else if (character === '/' && expectsValue()) {
       const [found, source, flags] = /^\/((?:\\.|[^\\/\n])*)\/([imx]*)/.exec(rest) ?? []

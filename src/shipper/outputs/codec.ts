@@ -1,3 +1,4 @@
+import { readJson, writeJson } from '../../text/json.ts'
 import { formatString } from '../format-string.ts'
 import type { EventEncoder, ShippedEvent, Writable } from '../event.ts'
 import type { Section } from '../settings.ts'
@@ -18,7 +19,7 @@ export function codecOf(settings: Section, encoder: EventEncoder): (event: Shipp
   return (event) => {
     const text = encoder.encode(event)
     if (!isPretty && !escapes) return text
-    const spread = isPretty ? JSON.stringify(JSON.parse(text), undefined, 2) : text
+    const spread = isPretty ? writeJson(readJson(text, { anyDepth: true }), 2) : text
     return escapes ? spread.replace(/[<>&]/g, (sign) => `\\u00${sign.charCodeAt(0).toString(16)}`) : spread
   }
 }

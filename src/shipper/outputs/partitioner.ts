@@ -1,5 +1,6 @@
+import { isInteger } from '../../text/numbers.ts'
 import type { Random } from '../../host/host.ts'
-import type { ShippedEvent, Value } from '../event.ts'
+import { textOf, type ShippedEvent, type Value } from '../event.ts'
 import type { Section } from '../settings.ts'
 
 /**
@@ -40,10 +41,9 @@ export function partitionerOf(settings: Section, random: Random): Partitioner {
 }
 /** Integers are hashed as eight bytes, the lowest first. */
 function bytesOf(value: Value): Buffer {
-  if (typeof value !== 'number' || !Number.isInteger(value))
-    return Buffer.from(typeof value === 'object' ? JSON.stringify(value) : String(value))
+  if (!isInteger(value)) return Buffer.from(textOf(value))
   const bytes = Buffer.alloc(8)
-  bytes.writeBigInt64LE(BigInt(value))
+  bytes.writeBigInt64LE(BigInt.asIntN(64, BigInt(value)))
   return bytes
 }
 /** The 32-bit FNV-1a hash of Go's package hash/fnv. */

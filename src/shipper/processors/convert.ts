@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
-import { copyOf, putAt, removeAt, type Value } from '../event.ts'
+import { floatOf, integerIn, integerOf, isNumeric, type Numeric } from '../../text/numbers.ts'
+import { copyOf, putAt, removeAt, textOf, type Value } from '../event.ts'
 import type { ProcessorFactory } from './processor.ts'
 
 export const convertTypes = ['integer', 'long', 'float', 'double', 'string', 'boolean', 'ip']
@@ -32,7 +33,7 @@ export const convert: ProcessorFactory = (settings) => {
   }
 }
 
-const limits = { integer: 2n ** 31n, long: 2n ** 63n } as const
+const limits = { integer: 2 ** 31, long: 2 ** 63 } as const
 
 /** Returns undefined if the value cannot be converted. */
 export function convertedTo(value: Value, type: string): Value | undefined {
@@ -40,21 +41,19 @@ export function convertedTo(value: Value, type: string): Value | undefined {
   switch (type) {
     case 'integer':
     case 'long': {
-      if (typeof value === 'number') return Math.trunc(value)
-      if (typeof value === 'bigint') return type === 'long' ? value : undefined
-      if (text === undefined || !/^[+-]?(?:\d+|0[xX][\da-fA-F]+)$/.test(text)) return undefined
-      const magnitude = BigInt(text.replace(/^[+-]/, ''))
-      const whole = text.startsWith('-') ? -magnitude : magnitude
-      if (whole >= limits[type] || whole < -limits[type]) return undefined
-      return Number.isSafeInteger(Number(whole)) ? Number(whole) : whole
+      const number = text === undefined ? value : wholeIn(text)
+      if (!isNumeric(number) || !Number.isFinite(Number(number))) return undefined
+      const whole = integerOf(number)
+      return text === undefined || (whole < limits[type] && whole >= -limits[type]) ? whole : undefined
     }
     case 'float':
     case 'double': {
-      const number = typeof value === 'number' ? value : text !== undefined && text.trim() === text && text !== '' ? Number(text) : NaN
-      return Number.isFinite(number) ? (type === 'float' ? single(number) : number) : undefined
+      const number = isNumeric(value) || (text !== undefined && text.trim() === text && text !== '') ? Number(value) : NaN
+      const rounded = type === 'float' ? single(number) : number
+      return Number.isFinite(rounded) ? floatOf(rounded) : undefined
     }
     case 'string':
-      return value === null ? undefined : typeof value === 'object' ? JSON.stringify(value) : String(value)
+      return value === null ? undefined : textOf(value)
     case 'boolean':
       if (typeof value === 'boolean') return value
       return /^(?:1|t|T|TRUE|true|True)$/.test(text ?? '') ? true : /^(?:0|f|F|FALSE|false|False)$/.test(text ?? '') ? false : undefined
@@ -64,8 +63,14 @@ export function convertedTo(value: Value, type: string): Value | undefined {
       return undefined
   }
 }
+function wholeIn(text: string): Numeric | undefined {
+  if (/^[+-]?\d+$/.test(text)) return integerIn(text)
+  const [, sign, hex] = /^([+-]?)(0x[\da-f]+)$/i.exec(text) ?? []
+  return hex === undefined ? undefined : sign === '-' ? -BigInt(hex) : BigInt(hex)
+}
 /** The shortest decimal number that has the same 32-bit value. */
 function single(number: number): number {
+  if (!Number.isFinite(Math.fround(number))) return NaN
   for (let digits = 1; digits < 10; digits++) {
     const short = Number(number.toPrecision(digits))
     if (Math.fround(short) === Math.fround(number)) return short

@@ -1,4 +1,5 @@
 /** Processors that decode the value of a field. */
+import { putMember } from '../../text/json.ts'
 import { isFields, putAt, type Fields, type Value } from '../event.ts'
 import { decodeJson } from '../json.ts'
 import { takeDocumentId, takeJsonKeys } from '../json-keys.ts'
@@ -44,12 +45,12 @@ function deepJson(text: string, depth: number, readsArrays: boolean): { value: V
   const { value } = found
   if (depth <= 1) return { value }
   if (Array.isArray(value) && !readsArrays) return 'processing skipped'
-  if (typeof value !== 'object' || value === null) return { value }
+  if (!Array.isArray(value) && !isFields(value)) return { value }
   const members = value as Record<string, Value>
   for (const [name, inner] of Object.entries(members)) {
     if (typeof inner !== 'string' || !/^\s*(?:\{[^]*\}|\[[^]*\])\s*$/.test(inner)) continue
     const deeper = deepJson(inner, depth - 1, readsArrays)
-    if (typeof deeper !== 'string') members[name] = deeper.value
+    if (typeof deeper !== 'string') putMember(members, name, deeper.value)
   }
   return { value }
 }

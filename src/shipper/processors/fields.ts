@@ -8,6 +8,7 @@ import {
   mergeInto,
   putAt,
   removeAt,
+  textOf,
   type Fields,
   type ShippedEvent,
   type Value,
@@ -81,7 +82,8 @@ function moving(settings: Section, prefix: string, removes: boolean): Processor 
           throw missing(from)
         }
         if (removes) remove(event, from)
-        if (!put(event, to, copyOf(value))) throw new Mishap(`could not put value: ${to}: ${shown(value)}, expected map but type is string`)
+        if (!put(event, to, copyOf(value)))
+          throw new Mishap(`could not put value: ${to}: ${textOf(value)}, expected map but type is string`)
       })
   })
 }
@@ -92,7 +94,6 @@ function remove(event: ShippedEvent, path: string): void {
 function put(event: ShippedEvent, path: string, value: Value): boolean {
   return path.startsWith('@metadata.') ? putAt((event.metadata ??= {}), path.slice(10), value) : putAt(event.fields, path, value)
 }
-const shown = (value: Value): string => (typeof value === 'object' ? JSON.stringify(value) : String(value))
 
 export const replace: ProcessorFactory = (settings) => {
   const changes = settings.sections('fields').map((one) => ({

@@ -2,12 +2,13 @@
  * Decodes CBOR (RFC 8949) as Jackson writes it for Logstash: repeated strings are references, and each value follows the name of its Java
  * class.
  */
-import type { Value } from '../../event/event.ts'
-import { putField, type Fields } from '../../event/event.ts'
+import { floatOf, integerOf, numberIn } from '../../../text/numbers.ts'
+import { isFields, putField, type Fields, type Value } from '../../event/event.ts'
 import { Timestamp } from '../../event/timestamp.ts'
 
 const depthMax = 1_000
 const breakCode = 0xff
+const [tagLarge, tagLargeNegative, tagDecimal] = [2, 3, 4]
 const tagReference = 25
 const tagReferences = 256
 
@@ -30,14 +31,17 @@ class Reader {
     const [major, info] = [first >> 5, first & 31]
     switch (major) {
       case 0:
-        return this.#number(info)
+        return integerOf(this.#integer(info))
       case 1:
-        return -1 - this.#number(info)
-      case 2:
-        return this.#pieces(info, 2).toString('base64')
+        return integerOf(-1n - this.#integer(info))
+      case 2: {
+        const bytes = this.#pieces(info, 2)
+        if (info !== 31) this.#remember(bytes.toString('base64'), bytes.length)
+        return bytes.toString('base64')
+      }
       case 3: {
         const text = this.#pieces(info, 3).toString()
-        if (info !== 31) this.#remember(text)
+        if (info !== 31) this.#remember(text, Buffer.byteLength(text))
         return text
       }
       case 4: {
@@ -54,6 +58,15 @@ class Reader {
       case 6: {
         const tag = this.#number(info)
         if (tag === tagReference) return this.#texts[Number(this.value(depth + 1))] ?? null
+        if (tag === tagLarge || tag === tagLargeNegative) {
+          const magnitude = BigInt(`0x0${Buffer.from(String(this.value(depth + 1)), 'base64').toString('hex')}`)
+          // Jackson leaves out the −1 of the standard.
+          return integerOf(tag === tagLarge ? magnitude : -magnitude)
+        }
+        if (tag === tagDecimal) {
+          const [exponent, digits] = this.value(depth + 1) as Value[]
+          return numberIn(`${String(digits)}e${String(exponent)}`)
+        }
         if (tag !== tagReferences) return this.value(depth + 1)
         const outer = this.#texts
         this.#texts = []
@@ -66,23 +79,26 @@ class Reader {
     }
   }
   /** References use the number of a string. Only strings that are longer than their reference have one. */
-  #remember(text: string): void {
+  #remember(text: string, size: number): void {
     const next = this.#texts.length
     const sizeMin = next < 24 ? 3 : next < 256 ? 4 : next < 65_536 ? 5 : 7
-    if (Buffer.byteLength(text) >= sizeMin) this.#texts.push(text)
+    if (size >= sizeMin) this.#texts.push(text)
   }
   #simple(info: number): Value {
     if (info === 20 || info === 21) return info === 21
-    if (info === 26) return this.#take(4).readFloatBE()
-    if (info === 27) return this.#take(8).readDoubleBE()
+    if (info === 26) return floatOf(this.#take(4).readFloatBE())
+    if (info === 27) return floatOf(this.#take(8).readDoubleBE())
     if (info === 25) throw new CborError('half-precision numbers are not supported')
     return null
   }
   #number(info: number): number {
-    if (info < 24) return info
+    return Number(this.#integer(info))
+  }
+  #integer(info: number): bigint {
+    if (info < 24) return BigInt(info)
     if (info > 27) throw new CborError(`a number has the length ${info}`)
     const bytes = this.#take(2 ** (info - 24))
-    return info === 27 ? Number(bytes.readBigUInt64BE()) : bytes.readUIntBE(0, bytes.length)
+    return info === 27 ? bytes.readBigUInt64BE() : BigInt(bytes.readUIntBE(0, bytes.length))
   }
   #count(info: number): number {
     return info === 31 ? Infinity : this.#number(info)
@@ -120,7 +136,7 @@ function withoutClasses(value: Value): Value {
     }
     return value.map(withoutClasses)
   }
-  if (typeof value !== 'object' || value === null || value instanceof Timestamp) return value
+  if (!isFields(value)) return value
   const fields: Fields = {}
   for (const name of Object.keys(value)) putField(fields, name, withoutClasses(value[name]))
   return fields

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { dirname, join } from 'node:path'
+import { readJson } from '../../../text/json.ts'
 import type { Event, Fields } from '../../event/event.ts'
 import { Timestamp } from '../../event/timestamp.ts'
 import type { InputFactory } from '../../plugin-io.ts'
@@ -122,7 +123,13 @@ export const deadLetterQueue: InputFactory = (settings, io, make) => {
           .flatMap((line) => {
             if (line === '') return []
             try {
-              const { plugin, reason, entry_time: entryTime, event, metadata } = JSON.parse(line) as Record<string, unknown>
+              const {
+                plugin,
+                reason,
+                entry_time: entryTime,
+                event,
+                metadata,
+              } = readJson(line, { anyDepth: true }) as Record<string, unknown>
               const [pluginType] = String(plugin).split(' ').slice(1)
               return [
                 {
