@@ -1,12 +1,13 @@
 /** Sends requests to the console's API. */
+import { writeJson } from '../src/text/json.ts'
 import { useQuery, type UseQueryResult } from '@tanstack/react-query'
 
 /** The part of the address that names the cluster: empty for the first one. */
 export const base = /^\/@[^/]+/.exec(location.pathname)?.[0] ?? ''
 const token = document.querySelector<HTMLMetaElement>('meta[name="ottla-token"]')?.content ?? ''
 
-async function answerOf<T>(response: Response): Promise<T> {
-  const body = (await response.json()) as T & { error?: string }
+async function answerOf<T>(response: Response, read: (text: string) => unknown = JSON.parse): Promise<T> {
+  const body = read(await response.text()) as T & { error?: string }
   if (!response.ok) throw new Error(body.error ?? `The console answered with status ${response.status}`)
   return body
 }
@@ -26,9 +27,9 @@ export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
 export async function getFrom<T>(other: string, path: string, signal?: AbortSignal): Promise<T> {
   return answerOf(await reach(path, { signal }, other))
 }
-export async function post<T>(path: string, body: unknown = {}, signal?: AbortSignal): Promise<T> {
+export async function post<T>(path: string, body: unknown = {}, signal?: AbortSignal, read?: (text: string) => unknown): Promise<T> {
   const headers = { 'content-type': 'application/json', 'x-ottla-token': token }
-  return answerOf(await reach(path, { method: 'POST', headers, body: JSON.stringify(body), signal }))
+  return answerOf(await reach(path, { method: 'POST', headers, body: writeJson(body), signal }), read)
 }
 /** Reads a path, and repeats that every `everyMs` while the page is visible. */
 export function useApi<T>(path: string, { everyMs }: { everyMs?: number } = {}): UseQueryResult<T, Error> {

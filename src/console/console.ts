@@ -3,6 +3,7 @@
  * and API alike.
  */
 import { isIP } from 'node:net'
+import { plainFloats, readJson, writeJson } from '../text/json.ts'
 import type { Host } from '../host/host.ts'
 import type { HttpCall, HttpClient, HttpReply } from '../host/http.ts'
 import { RefusedError } from '../kafka/protocol/errors.ts'
@@ -150,7 +151,7 @@ export class Console {
 function bodyOf({ method, body }: HttpCall): Readonly<Record<string, unknown>> {
   if (method === 'GET' || body.length === 0) return {}
   try {
-    const parsed = JSON.parse(body.toString()) as unknown
+    const parsed = readJson(body.toString(), { unusual: plainFloats })
     if (parsed !== null && typeof parsed === 'object' && !Array.isArray(parsed)) return parsed as Record<string, unknown>
   } catch {
     // An invalid body is refused below.
@@ -165,5 +166,5 @@ function statusOf(error: unknown): number {
 const json = (status: number, body: unknown): HttpReply => ({
   status,
   headers: { 'content-type': 'application/json; charset=utf-8', 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' },
-  body: JSON.stringify(body),
+  body: writeJson(body),
 })

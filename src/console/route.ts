@@ -1,4 +1,5 @@
 /** The routes of the API: a method and a path → a handler. */
+import { writeJson } from '../text/json.ts'
 import { ApiError } from './api-error.ts'
 import type { Clients } from './clients.ts'
 
@@ -52,6 +53,6 @@ export function textIn(body: ApiCall['body'], name: string): string {
 }
 export function integerIn(body: ApiCall['body'], name: string): number {
   const value = body[name]
-  if (!Number.isSafeInteger(value)) throw new ApiError(400, `${name} is ${JSON.stringify(value)}: a whole number is expected`)
+  if (!Number.isSafeInteger(value)) throw new ApiError(400, `${name} is ${writeJson(value)}: a whole number is expected`)
   return value as number
 }

@@ -1,11 +1,11 @@
 /** The state of the server besides its indices: templates, data streams, pipelines, policies and settings. Stored in one file. */
 import { join } from 'node:path'
+import { writeJson } from '../text/json.ts'
 import type { Disk } from '../host/host.ts'
 import type { DataStream } from './data-streams.ts'
 import type { FlatSettings } from './index-settings.ts'
 import type { ComponentTemplate, IndexTemplate, LegacyTemplate, Templates } from './templates/templates.ts'
-import { jsonText } from './api/json-text.ts'
-import { parseJson } from './mapping/exact-json.ts'
+import { parseJson } from './api/json-text.ts'
 
 const fileName = 'cluster.json'
 const formatVersion = 1
@@ -62,7 +62,7 @@ export class ClusterMetadata {
     const { disk, folder } = this.#server.parts
     if (!this.#isChanged || disk === undefined || folder === undefined) return this.#saving
     this.#isChanged = false
-    const text = jsonText(this.#stored())
+    const text = writeJson(this.#stored())
     const write = async (): Promise<void> => {
       try {
         await disk.replaceFile(join(folder, fileName), text, { durable: true })

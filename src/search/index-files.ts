@@ -1,13 +1,13 @@
 /** The files of indices: `indices/UUID/`, with everything except the documents in `index.json`. */
 import { join } from 'node:path'
+import { writeJson } from '../text/json.ts'
 import type { Disk, Logger } from '../host/host.ts'
 import { PartCache } from './engine/part-cache.ts'
 import { SpareBatches } from './engine/slice-log.ts'
 import { IndexStorage } from './engine/storage.ts'
 import type { FlatSettings } from './index-settings.ts'
 import { Index, type Alias, type IndexTools } from './searchable-index.ts'
-import { jsonText } from './api/json-text.ts'
-import { parseJson } from './mapping/exact-json.ts'
+import { parseJson } from './api/json-text.ts'
 
 const formatVersion = 1
 const fileName = 'index.json'
@@ -109,7 +109,7 @@ export class IndexFiles {
   async #saveFacts(index: Index): Promise<void> {
     if (this.#gone.has(index)) return
     const { generation } = index.mapping
-    const text = jsonText({
+    const text = writeJson({
       version: formatVersion,
       name: index.name,
       uuid: index.uuid,

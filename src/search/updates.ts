@@ -1,11 +1,12 @@
 /** `_update`: changes a part of a document, or creates it if it is missing. */
+import { Float } from '../text/numbers.ts'
+import { writeJson } from '../text/json.ts'
 import { illegalArgument, invalidRequest, SearchError } from './api/errors.ts'
-import { JsonText, jsonText } from './api/json-text.ts'
+import { parseKept } from './api/json-text.ts'
 import { contentError } from './api/errors.ts'
 import { nearest } from '../wire/near.ts'
 import type { StoredDocument, Written } from './engine/documents.ts'
 import { bytesOfText } from './engine/source-bytes.ts'
-import { parseKept } from './mapping/exact-json.ts'
 import type { SearchNode } from './node.ts'
 import type { Json } from './query/context.ts'
 import { shardOf } from './shard-number.ts'
@@ -59,13 +60,13 @@ export function updateDocument(node: SearchNode, index: Index, id: string, body:
         shard: '0',
         index: index.name,
       })
-    const source = jsonText(fresh)
+    const source = writeJson(fresh)
     return { written: indexDocument(node, index, id, bytesOfText(source), false, options), source }
   }
   const before = parseKept(old.source) as Json
   const merged = mergeInto(before, (body.doc ?? {}) as Json)
   if (!merged.isChanged && String(body.detect_noop ?? true) === 'true') return { written: unchanged(old), source: old.source }
-  const source = jsonText(merged.value)
+  const source = writeJson(merged.value)
   const conditions = { ...options, routing: options.routing ?? old.routing }
   return { written: indexDocument(node, index, id, bytesOfText(source), false, conditions), source }
 }
@@ -88,11 +89,11 @@ function mergeInto(old: Json, changes: Json): { value: Json; isChanged: boolean 
       value[key] = inner.value
       isChanged ||= inner.isChanged
     } else {
-      isChanged ||= !(key in value) || jsonText(before) !== jsonText(change)
+      isChanged ||= !(key in value) || writeJson(before) !== writeJson(change)
       value[key] = change
     }
   }
   return { value, isChanged }
 }
 const isObject = (value: unknown): value is Json =>
-  value !== null && typeof value === 'object' && !Array.isArray(value) && !(value instanceof JsonText)
+  value !== null && typeof value === 'object' && !Array.isArray(value) && !(value instanceof Float)

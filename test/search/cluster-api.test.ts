@@ -1,7 +1,7 @@
 /** Requests about a cluster: aliases, health, tables, fields, and bodies in other formats. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { writeJson } from '../../src/text/json.ts'
 import { readCbor } from '../../src/search/api/cbor.ts'
-import { jsonText } from '../../src/search/api/json-text.ts'
 import { readSmile } from '../../src/search/api/smile.ts'
 import { type Server, startServer } from './server.ts'
 
@@ -72,6 +72,8 @@ test('Smile and CBOR are accepted', () => {
     '8b72656d6f76655f696e646578fa434374657374fbfbf9fb'
   const actions = [{ add: { aliases: ['test', 'test_write'], index: 'test_2' } }, { remove_index: { index: 'test' } }]
   expect([...readSmile(Buffer.from(aliases, 'hex'))]).toEqual([{ actions }])
-  expect(jsonText(readCbor(Buffer.from('a2616185013362c3a9f5f66162a16161f93800', 'hex')))).toBe('{"a":[1,-20,"é",true,null],"b":{"a":0.5}}')
-  expect(jsonText(readCbor(Buffer.from('821b7ffffffffffffffffbc000000000000000', 'hex')))).toBe('[9223372036854775807,-2.0]')
+  expect(writeJson(readCbor(Buffer.from('a2616185013362c3a9f5f66162a16161f93800', 'hex')))).toBe(
+    '{"a":[1,-20,"é",true,null],"b":{"a":0.5}}',
+  )
+  expect(writeJson(readCbor(Buffer.from('821b7ffffffffffffffffbc000000000000000', 'hex')))).toBe('[9223372036854775807,-2.0]')
 })

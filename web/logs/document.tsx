@@ -1,8 +1,9 @@
 /** A whole document, as a table with filters and as JSON. */
+import { writeJson } from '../../src/text/json.ts'
 import { ActionIcon, Button, CopyButton, Group, SegmentedControl } from '@mantine/core'
 import { useMemo, useState, type ReactNode } from 'react'
 import { useLogs } from './context.ts'
-import type { Condition, Value } from './filter.ts'
+import { filterValue, type Condition, type Value } from './filter.ts'
 import { flat, markedText, valueText, type Hit } from './hits.ts'
 import { Marked } from './marked.tsx'
 
@@ -14,7 +15,7 @@ function conditionFor(field: string, value: unknown): Condition | undefined {
 
 function FieldActions({ field, value }: { field: string; value: unknown }): ReactNode {
   const { search, filter, toggleColumn } = useLogs()
-  const condition = conditionFor(field, value)
+  const condition = conditionFor(field, filterValue(value))
   const isShown = search.columns.some((column) => column.field === field)
   const actions: readonly (readonly [string, string, (() => void) | undefined])[] = [
     ['+', `Filter for this ${field}`, condition && (() => filter(condition))],
@@ -49,7 +50,7 @@ export function Document({ hit }: { hit: Hit }): ReactNode {
   const { search, change } = useLogs()
   const [view, setView] = useState('Table')
   const values = useMemo(() => flat({ ...hit._source, _index: hit._index, _id: hit._id }), [hit])
-  const json = useMemo(() => JSON.stringify({ _index: hit._index, _id: hit._id, _source: hit._source }, undefined, 2), [hit])
+  const json = useMemo(() => writeJson({ _index: hit._index, _id: hit._id, _source: hit._source }, 2), [hit])
   return (
     <section className="document" aria-label="Details of the line">
       <Group gap="xs" mb="xs">

@@ -1,4 +1,5 @@
 /** The lines of a search as a file. */
+import { writeJson } from '../../src/text/json.ts'
 import { Button, Menu, Text } from '@mantine/core'
 import { useRef, useState, type ReactNode } from 'react'
 import { numberText } from '../format.ts'
@@ -23,7 +24,7 @@ export function csvOf(hits: readonly Hit[], chosen: readonly string[]): string {
   return lines.map((cells) => `${cells.join(',')}\r\n`).join('')
 }
 export const jsonOf = (hits: readonly Hit[]): string =>
-  `[\n${hits.map(({ _index, _id, _source }) => JSON.stringify({ _index, _id, _source })).join(',\n')}\n]\n`
+  `[\n${hits.map(({ _index, _id, _source }) => writeJson({ _index, _id, _source })).join(',\n')}\n]\n`
 
 function save(name: string, type: string, text: string): void {
   const link = document.createElement('a')

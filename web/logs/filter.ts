@@ -1,4 +1,5 @@
 /** The filters beside the query: their texts and their queries. */
+import { Float } from '../../src/text/numbers.ts'
 import type { QueryDsl } from '../../src/search/query-strings/query-dsl.ts'
 
 export type Value = string | number | boolean
@@ -15,6 +16,10 @@ export interface Filter {
   /** Whether the filter stays active for surrounding lines and in other data views. */
   readonly isPinned?: boolean
 }
+
+/** A value of a document in a filter. Servers accept a large integer as a text, which keeps its digits in the address. */
+export const filterValue = (value: unknown): unknown =>
+  Array.isArray(value) ? value.map(filterValue) : typeof value === 'bigint' ? String(value) : value instanceof Float ? value.value : value
 
 export function filterText({ condition, isNegated }: Filter): string {
   const not = isNegated ? 'not ' : ''

@@ -1,4 +1,6 @@
 /** Reads the documents of a search page by page. */
+import { Float } from '../../src/text/numbers.ts'
+import { plainFloats, readJson, writeJson } from '../../src/text/json.ts'
 import type { QueryDsl } from '../../src/search/query-strings/query-dsl.ts'
 import { post } from '../api.ts'
 import { highlight, type Sort } from './request.ts'
@@ -28,9 +30,14 @@ export interface Page {
 }
 export const keyOf = ({ _index, _id }: Hit): string => `${_index}/${_id}`
 
+/** Documents keep their numbers as they are. Floats of aggregations are for computing. */
+function answerIn(text: string): unknown {
+  const answer = readJson(text, { anyDepth: true }) as { aggregations?: unknown }
+  return { ...answer, aggregations: answer.aggregations && readJson(writeJson(answer.aggregations), { unusual: plainFloats }) }
+}
 /** If some shards fail, their error is shown instead of a partial result. */
 export async function search<Aggregations>(index: string, request: unknown, signal?: AbortSignal): Promise<SearchAnswer<Aggregations>> {
-  const answer = await post<SearchAnswer<Aggregations>>('/api/logs/search', { index, request }, signal)
+  const answer = await post<SearchAnswer<Aggregations>>('/api/logs/search', { index, request }, signal, answerIn)
   const reason = answer._shards?.failures?.[0]?.reason?.reason
   if (reason !== undefined) throw new Error(reason)
   return answer
@@ -70,40 +77,32 @@ export async function readPage(
   const { hits } = (await (isPlain ? search(question.index, request, signal) : highlighted(question, request, signal))).hits
   if (hits.length < size) return { hits, after: undefined }
   const hasValues = question.sort.length > 1
-  const valuesOf = ({ sort = [] }: Hit): string => JSON.stringify(hasValues ? sort.slice(0, -1) : sort)
+  const valuesOf = ({ sort = [] }: Hit): string => writeJson(hasValues ? sort.slice(0, -1) : sort)
   const last = valuesOf(hits.at(-1)!)
   const end = hits.findLastIndex((hit) => valuesOf(hit) !== last) + 1
   if (end > 0) return { hits: hits.slice(0, end), after: hasValues ? behind(question.sort, hits[end - 1].sort!) : hits[end - 1].sort }
   if (size < pageSizeMax) return readPage(question, { after, size: pageSizeMax, isPlain, signal })
-  return { hits, after: exactly(hits.at(-1)!.sort!) }
+  return { hits, after: hits.at(-1)!.sort }
 }
 /** Continues behind all documents with these values, whatever their number. */
 function behind(sort: Sort, values: readonly unknown[]): readonly unknown[] {
   const isDown = JSON.stringify(sort.at(-1)).includes('desc')
-  return exactly([...values.slice(0, -1), isDown ? 0 : 2_147_483_647])
+  return [...values.slice(0, -1), isDown ? 0 : 2_147_483_647]
 }
-/**
- * Documents without a value have the smallest or the largest long, which JavaScript cannot represent. The server accepts it as a string.
- */
-const exactly = (values: readonly unknown[]): readonly unknown[] =>
-  values.map((value) => {
-    if (typeof value !== 'number' || Math.abs(value) < 2 ** 63) return value
-    return value < 0 ? '-9223372036854775808' : '9223372036854775807'
-  })
 
+const isSingle = (value: unknown): boolean => value === null || typeof value !== 'object' || value instanceof Float
 /** The fields of a document by full name. An array is one value. */
 export function flat(source: Readonly<Record<string, unknown>>, prefix = '', into = new Map<string, unknown>()): Map<string, unknown> {
   for (const [name, value] of Object.entries(source)) {
-    const isObject = value !== null && typeof value === 'object' && !Array.isArray(value)
-    if (isObject) flat(value as Record<string, unknown>, `${prefix}${name}.`, into)
+    if (!isSingle(value) && !Array.isArray(value)) flat(value as Record<string, unknown>, `${prefix}${name}.`, into)
     else into.set(prefix + name, value)
   }
   return into
 }
 export function valueText(value: unknown): string {
   if (typeof value === 'string') return value
-  if (Array.isArray(value) && value.every((one) => one === null || typeof one !== 'object')) return value.map(String).join(', ')
-  return value === undefined ? '' : JSON.stringify(value)
+  if (Array.isArray(value) && value.every(isSingle)) return value.map(String).join(', ')
+  return value === undefined ? '' : writeJson(value)
 }
 /** The value with marks around the matches. */
 export function markedText({ highlight: found }: Hit, field: string, value: unknown): string {

@@ -1,4 +1,5 @@
 /** One line of the table, and its document when it is open. */
+import { isNumeric } from '../../src/text/numbers.ts'
 import { ActionIcon } from '@mantine/core'
 import { memo, useMemo, type ReactNode } from 'react'
 import { timeText } from '../format.ts'
@@ -30,7 +31,7 @@ function summary(hit: Hit, values: ReadonlyMap<string, unknown>, lines: number):
   ))
 }
 function timeCell(value: unknown): string {
-  const ms = typeof value === 'number' ? value : Date.parse(String(value))
+  const ms = isNumeric(value) ? Number(value) : Date.parse(String(value))
   return Number.isNaN(ms) ? valueText(value) : timeText(ms)
 }
 

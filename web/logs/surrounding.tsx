@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
 import { Failure } from '../parts/failure.tsx'
 import { useLogs } from './context.ts'
-import { filterQuery, type Value } from './filter.ts'
+import { filterQuery, filterValue, type Value } from './filter.ts'
 import { flat, keyOf, search as ask, type Hit } from './hits.ts'
 import { LogTable } from './log-table.tsx'
 import { all, sortOf } from './request.ts'
@@ -41,7 +41,7 @@ export function Surrounding({ around: [index, id] }: { around: readonly [string,
       const values = flat(line._source ?? {})
       const shared = same.map((name) => {
         const field = fields.find((one) => one.name === name)?.exact ?? name
-        return filterQuery({ condition: { kind: 'is', field, value: values.get(name) as Value } })
+        return filterQuery({ condition: { kind: 'is', field, value: filterValue(values.get(name)) as Value } })
       })
       const at = line.sort![0]
       const format = typeof at === 'string' ? 'strict_date_optional_time_nanos' : 'epoch_millis'

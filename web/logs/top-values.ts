@@ -1,6 +1,6 @@
 /** The most frequent values of a field. */
 import type { QueryDsl } from '../../src/search/query-strings/query-dsl.ts'
-import type { Value } from './filter.ts'
+import { filterValue, type Value } from './filter.ts'
 import { search } from './hits.ts'
 
 export interface TopValue {
@@ -11,7 +11,7 @@ export interface TopValue {
   readonly percent: number
 }
 export interface Buckets {
-  readonly buckets: readonly { readonly key: string | number; readonly key_as_string?: string; readonly doc_count: number }[]
+  readonly buckets: readonly { readonly key: string | number | bigint; readonly key_as_string?: string; readonly doc_count: number }[]
 }
 /** `exact` is a field whose values can be counted. */
 export async function topValues(
@@ -41,7 +41,7 @@ export async function topValues(
   if (!aggregations) return []
   const { top, having } = aggregations
   return top.buckets.map(({ key, key_as_string: shown, doc_count: count }) => ({
-    value: shown === 'true' || shown === 'false' ? shown === 'true' : (shown ?? key),
+    value: shown === 'true' || shown === 'false' ? shown === 'true' : (shown ?? (filterValue(key) as Value)),
     text: shown ?? String(key),
     count,
     percent: Math.round((count / Math.max(1, having.doc_count)) * 1000) / 10,

@@ -1,4 +1,6 @@
 /** Bytes as text, JSON, hexadecimal or a number. The first one that fits is chosen. */
+import { isNumeric } from '../../src/text/numbers.ts'
+import { readJson, writeJson } from '../../src/text/json.ts'
 import { Group, SegmentedControl, Text } from '@mantine/core'
 import { useMemo, useState, type ReactNode } from 'react'
 import type { Bytes } from '../../src/console/model.ts'
@@ -34,8 +36,8 @@ function viewsOf(bytes: Exclude<Bytes, null>): Map<string, () => string> {
   const raw = bytesOf(bytes)
   if ('text' in bytes) {
     try {
-      const value = JSON.parse(bytes.text) as unknown
-      if (typeof value === 'object') views.set('JSON', () => JSON.stringify(value, undefined, 2))
+      const value = readJson(bytes.text)
+      if (typeof value === 'object' && !isNumeric(value)) views.set('JSON', () => writeJson(value, 2))
     } catch {
       // Plain text.
     }

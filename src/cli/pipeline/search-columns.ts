@@ -1,4 +1,6 @@
 /** Selects the fields that `ottla search` prints of a hit. */
+import { Float } from '../../text/numbers.ts'
+import { writeJson } from '../../text/json.ts'
 import type { Hit } from './search-request.ts'
 
 /** The requested fields. By default the name of the file and the message, or the whole document if it has no message. */
@@ -8,14 +10,14 @@ export function columnsOf({ source, highlight }: Hit, names: readonly string[] |
     highlight['message']?.[0] ?? highlight['event.original']?.[0] ?? valueAt(source, 'message') ?? valueAt(source, 'event.original')
   const file = valueAt(source, 'file') ?? valueAt(source, 'log.file.path')
   const name = typeof file === 'string' ? [file.slice(file.lastIndexOf('/') + 1)] : []
-  return [...name, typeof message === 'string' ? message : JSON.stringify(source)]
+  return [...name, typeof message === 'string' ? message : writeJson(source)]
 }
 function textOf(value: unknown): string {
-  return value === undefined || value === null ? '-' : typeof value === 'string' ? value : JSON.stringify(value)
+  return value === undefined || value === null ? '-' : typeof value === 'string' ? value : writeJson(value)
 }
 /** A document may have `a.b` as a name with a dot, or as nested objects. */
 function valueAt(source: unknown, path: string): unknown {
-  if (source === null || typeof source !== 'object') return undefined
+  if (source === null || typeof source !== 'object' || source instanceof Float) return undefined
   const fields = source as Readonly<Record<string, unknown>>
   if (Object.hasOwn(fields, path)) return fields[path]
   for (let dot = path.indexOf('.'); dot !== -1; dot = path.indexOf('.', dot + 1)) {

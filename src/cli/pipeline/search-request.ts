@@ -1,4 +1,6 @@
 /** The requests of `ottla search`: for the newest matching lines, and for the histogram. */
+import type { Numeric } from '../../text/numbers.ts'
+import { readJson } from '../../text/json.ts'
 import type { ElasticClient } from '../../elastic/client.ts'
 import { KqlSyntaxError, parseKql, type KqlField } from '../../search/query-strings/kql.ts'
 import { UsageError } from '../tool/usage-error.ts'
@@ -35,11 +37,13 @@ interface Answer {
     readonly hits: readonly { readonly _source: Hit['source']; readonly highlight?: Hit['highlight'] }[]
   }
   readonly aggregations?: {
-    readonly first?: { readonly value: number | null }
-    readonly last?: { readonly value: number | null }
+    readonly first?: { readonly value: Numeric | null }
+    readonly last?: { readonly value: Numeric | null }
     readonly bars?: { readonly buckets: readonly { readonly key: number; readonly doc_count: number }[] }
   }
 }
+
+const msOf = (value: Numeric | null | undefined): number | undefined => (value === null || value === undefined ? undefined : Number(value))
 
 export class LogSearch {
   readonly #client: ElasticClient
@@ -86,8 +90,8 @@ export class LogSearch {
       aggs: { first: { min: { field: '@timestamp' } }, last: { max: { field: '@timestamp' } } },
     })
     // Without a span, the histogram goes from the first line to the last one.
-    const from = span.from ?? aggregations?.first?.value ?? undefined
-    const to = span.to ?? (span.from === undefined ? (aggregations?.last?.value ?? now) : now)
+    const from = span.from ?? msOf(aggregations?.first?.value)
+    const to = span.to ?? (span.from === undefined ? (msOf(aggregations?.last?.value) ?? now) : now)
     const found = {
       total: hits.total.value,
       hits: hits.hits.map(({ _source, highlight }) => ({ source: _source, highlight: highlight ?? {} })).reverse(),
@@ -137,7 +141,7 @@ export class LogSearch {
           cause: error,
         })
       })
-    if (status === 200) return JSON.parse(answer.toString())
+    if (status === 200) return readJson(answer.toString(), { anyDepth: true })
     throw new UsageError(`The search server rejected the query (status ${status}): ${reasonIn(answer.toString())}`)
   }
 }

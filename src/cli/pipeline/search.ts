@@ -1,4 +1,5 @@
 /** `ottla search`: searches log lines on a search server, and prints them with a histogram. */
+import { writeJson } from '../../text/json.ts'
 import { ElasticClient } from '../../elastic/client.ts'
 import { nodeHttpClient } from '../../host/node-http.ts'
 import { helpText, OptionError, Options } from '../tool/options.ts'
@@ -43,7 +44,7 @@ export const search: Tool = async (argv, io) => {
       now,
     })
     if (options.has('json')) {
-      for (const { source } of found.hits) if (!io.out(`${JSON.stringify(source)}\n`)) break
+      for (const { source } of found.hits) if (!io.out(`${writeJson(source)}\n`)) break
       return 0
     }
     print(found, options.value('columns')?.split(','), io)

@@ -1,12 +1,13 @@
 /** Forwards the searches of the page to the search server. Only requests that read are allowed. */
+import { readJson, writeJson } from '../../text/json.ts'
 import { ApiError } from '../api-error.ts'
 import type { Clients } from '../clients.ts'
 import { ask, read, textIn, type Route } from '../route.ts'
 
 async function passedOn(clients: Clients, method: string, path: string, body?: unknown): Promise<unknown> {
-  const answer = await clients.elastic.ask(method, path, body === undefined ? undefined : JSON.stringify(body))
+  const answer = await clients.elastic.ask(method, path, body === undefined ? undefined : writeJson(body))
   const text = answer.body.toString()
-  if (answer.status < 300) return JSON.parse(text)
+  if (answer.status < 300) return readJson(text, { anyDepth: true })
   let reason = text.slice(0, 500)
   try {
     const { error } = JSON.parse(text) as { error?: { reason?: string; root_cause?: readonly { reason?: string }[] } }

@@ -1,5 +1,6 @@
 /** Statistics of logstash, and its dead letters. */
 import { join } from 'node:path'
+import { readJson, writeJson } from '../../text/json.ts'
 import { ApiError } from '../api-error.ts'
 import type { Clients } from '../clients.ts'
 import type { DeadLetterRow, PipelinePage, StageCounts } from '../model.ts'
@@ -69,8 +70,8 @@ async function deadLettersIn({ host: { disk }, servers: { deadLetters: folder } 
       const lines = bytes.toString('utf8', 0, await file.read(bytes, from)).split('\n')
       // The first line may be incomplete, and the last one not fully written.
       for (const line of lines.slice(from === 0 ? 0 : 1, -1)) {
-        const { id = '', reason, entry_time: at, event } = JSON.parse(line) as DeadLetter
-        found.push({ id, at, reason, event: JSON.stringify(event) })
+        const { id = '', reason, entry_time: at, event } = readJson(line, { anyDepth: true }) as DeadLetter
+        found.push({ id, at, reason, event: writeJson(event) })
       }
     } finally {
       await file.close()

@@ -1,6 +1,7 @@
 /** `composite`: every combination of several values, page by page. */
+import { writeJson } from '../../text/json.ts'
 import { illegalArgument, parsingError } from '../api/errors.ts'
-import { double, jsonText } from '../api/json-text.ts'
+import { double } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
 import { isFraction } from '../results/field-values.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
@@ -137,7 +138,7 @@ export const compositeAggregations: Readonly<Record<string, Aggregator>> = {
           combinations = combinations.flatMap((one) => own.map((key) => [...one, key]))
         }
         for (const combination of combinations) {
-          const text = jsonText(combination)
+          const text = writeJson(combination)
           let number = numbers.get(text)
           if (number === undefined) {
             numbers.set(text, (number = found.length))

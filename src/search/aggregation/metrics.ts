@@ -1,7 +1,8 @@
 /** Aggregations that return numbers (sums, averages, counts), and the best hits of a bucket. */
+import { writeJson } from '../../text/json.ts'
 import { contentError, illegalArgument, parsingError, SearchError } from '../api/errors.ts'
 import { placeOfKey } from '../api/json-position.ts'
-import { double, jsonText } from '../api/json-text.ts'
+import { double } from '../api/json-text.ts'
 import { hasBit, newBits, setBit } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
 import { scoreAt } from '../query/matches.ts'
@@ -241,7 +242,7 @@ export const metricAggregations: Readonly<Record<string, Aggregator>> = {
       const { line, col } = placeOfKey(run.request.text, 'sigma').value
       const reason = Number.isNaN(sigma)
         ? new SearchError(400, 'number_format_exception', `For input string: "${String(aggregation.body.sigma)}"`)
-        : illegalArgument(`[sigma] must be greater than or equal to 0. Found [${jsonText(double(sigma))}] in [${aggregation.name}]`)
+        : illegalArgument(`[sigma] must be greater than or equal to 0. Found [${writeJson(double(sigma))}] in [${aggregation.name}]`)
       throw contentError(`[${line}:${col}] [extended_stats] failed to parse field [sigma]`, reason)
     }
     const source = sourceOf(aggregation, run)

@@ -1,6 +1,7 @@
 /** Percentiles, percentile ranks and the median absolute deviation. */
+import { writeJson } from '../../text/json.ts'
 import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
-import { double, jsonText } from '../api/json-text.ts'
+import { double } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
 import type { Aggregation, Aggregator, Group } from './aggregation.ts'
 import { FloatList } from '../engine/int-list.ts'
@@ -81,7 +82,7 @@ export const percentileAggregations: Readonly<Record<string, Aggregator>> = {
       throw new SearchError(
         500,
         'array_index_out_of_bounds_exception',
-        `The value ${jsonText(double(sorted[0]))} is out of bounds for histogram: negative values cannot be recorded`,
+        `The value ${writeJson(double(sorted[0]))} is out of bounds for histogram: negative values cannot be recorded`,
       )
     const values = [...percents]
       .sort((a, b) => a - b)

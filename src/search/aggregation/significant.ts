@@ -1,6 +1,6 @@
 /** `significant_terms` and `significant_text`: values that are more frequent in the results than in the whole index. */
 import { illegalArgument } from '../api/errors.ts'
-import { double } from '../api/json-text.ts'
+import { double, parseJson } from '../api/json-text.ts'
 import { and, MemberLists } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
 import { valuesAt } from '../query/term-queries.ts'
@@ -80,7 +80,7 @@ export const significantAggregations: Readonly<Record<string, Aggregator>> = {
     const words = (group: Group, seen: Set<string>): Map<string, number[]> => {
       const byWord = new Map<string, number[]>()
       for (const document of group.documents) {
-        const source = JSON.parse(group.view.segment.facts.source(document)) as unknown
+        const source = parseJson(group.view.segment.facts.source(document))
         const tokens = valuesAt(source, path).flatMap((text) =>
           (field?.analyzer?.analyze(String(text)) ?? [{ term: String(text) }]).map(({ term }) => term),
         )

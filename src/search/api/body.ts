@@ -1,8 +1,7 @@
 /** Reads JSON bodies, with the errors of the parser that clients know. */
-import { parseJson } from '../mapping/exact-json.ts'
 import { SearchError } from './errors.ts'
 import { checkJsonSize } from './limits.ts'
-import { withoutComments } from './json-text.ts'
+import { parseJson, withoutComments } from './json-text.ts'
 
 export function parseBody(text: string, parse = parseJson): unknown {
   checkJsonSize(text)

@@ -1,5 +1,6 @@
 /** `?filter_path=`: keeps only the members of a response that match a pattern, or drops those that match a pattern after `-`. */
-import { JsonText } from './json-text.ts'
+import { parseKept } from './json-text.ts'
+import { JsonText } from '../../text/json.ts'
 import { byName, wildcard } from '../names.ts'
 
 /** The rest of a filter below a member of the response. */
@@ -28,7 +29,7 @@ class Patterns {
   }
 }
 
-const plain = (value: unknown): unknown => (value instanceof JsonText ? value.toJSON() : value)
+const plain = (value: unknown): unknown => (value instanceof JsonText ? parseKept(value.text) : value)
 
 export function filterPath(value: unknown, filter: string): unknown {
   const patterns = filter.split(',').filter((pattern) => pattern !== '')

@@ -1,23 +1,16 @@
-/** Writes responses as JSON. Stored documents keep their own text, and doubles keep their fraction. */
+/** JSON as Elasticsearch reads and writes it: Java's doubles, comments and indentation. */
+import { plainFloats, readJson, stringEnd } from '../../text/json.ts'
+import { Float } from '../../text/numbers.ts'
 
-/** A JSON text that is copied as it is. */
-export class JsonText {
-  readonly text: string
-  constructor(text: string) {
-    this.text = text
-  }
-  toJSON(): unknown {
-    return JSON.parse(this.text)
-  }
-}
+/** For requests and values that are computed with: large integers are bigints, and all floats are plain numbers. */
+export const parseJson = (text: string): unknown => readJson(text, { anyDepth: true, unusual: plainFloats })
+/** For documents that are written again: `5.0` stays a float. */
+export const parseKept = (text: string): unknown => readJson(text, { anyDepth: true })
+
 /** A number that is a double in Java: 5 is written as 5.0. */
-export class Double {
-  readonly value: number
+export class Double extends Float {
   constructor(value: number) {
-    this.value = value
-  }
-  toJSON(): number | string {
-    return Number.isFinite(this.value) ? this.value : String(this.value)
+    super(value, doubleText(value))
   }
 }
 export const double = (value: number | null | undefined): Double | null =>
@@ -33,32 +26,8 @@ function doubleText(value: number): string {
   return Number.isInteger(value) ? `${value}.0` : String(value)
 }
 
-export function jsonText(value: unknown): string {
-  if (value === null || value === undefined) return 'null'
-  if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER && Math.abs(value) < 2 ** 64) return String(BigInt(value))
-  if (typeof value !== 'object') return typeof value === 'bigint' ? String(value) : JSON.stringify(value)
-  if (value instanceof JsonText) return value.text
-  if (value instanceof Double) return doubleText(value.value)
-  if (Array.isArray(value)) return `[${value.map(jsonText).join(',')}]`
-  let text = ''
-  for (const key in value) {
-    const member = (value as Record<string, unknown>)[key]
-    if (member !== undefined) text += `${text === '' ? '' : ','}${JSON.stringify(key)}:${jsonText(member)}`
-  }
-  return `{${text}}`
-}
-
-/** The position after the string that begins at `start`. A regular expression would run out of stack on a string of some megabytes. */
-export function stringEnd(text: string, start: number): number {
-  for (let at = text.indexOf('"', start + 1); at !== -1; at = text.indexOf('"', at + 1)) {
-    let before = at - 1
-    while (text[before] === '\\') before--
-    if ((at - before) % 2 === 1) return at + 1
-  }
-  return text.length
-}
 /** Replaces what `pattern` matches between the strings of a JSON text. */
-export function replaceOutsideStrings(text: string, pattern: RegExp, replace: (match: string) => string): string {
+function replaceOutsideStrings(text: string, pattern: RegExp, replace: (match: string) => string): string {
   const pieces: string[] = []
   for (let at = 0; at < text.length;) {
     const quote = text.indexOf('"', at)

@@ -1,6 +1,6 @@
 /** What one request may contain. The server shares its process with a broker, so no request may exhaust the heap. */
+import { stringEnd } from '../../text/json.ts'
 import { illegalArgument } from './errors.ts'
-import { stringEnd } from './json-text.ts'
 
 /** Elasticsearch's default for `http.max_content_length`. */
 export const bodyBytesMax = 100 * 1024 * 1024

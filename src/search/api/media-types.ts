@@ -1,8 +1,10 @@
 /** Converts YAML, CBOR and Smile bodies to JSON text, so that all other code only handles JSON. */
-import { isAlias, isMap, isScalar, isSeq, parseDocument, stringify } from 'yaml'
+import { isAlias, isMap, isScalar, isSeq, parseDocument, stringify, type ScalarTag } from 'yaml'
+import { Float } from '../../text/numbers.ts'
+import { parseKept } from './json-text.ts'
+import { writeJson } from '../../text/json.ts'
 import { readCbor } from './cbor.ts'
 import { SearchError } from './errors.ts'
-import { jsonText } from './json-text.ts'
 import { readSmile } from './smile.ts'
 import { yamlBytesMax } from './limits.ts'
 import { decodeText } from '../../wire/text-file.ts'
@@ -28,8 +30,8 @@ export function asJson(body: Buffer, format: Format): Buffer {
   try {
     if (format === 'json') return Buffer.from(decodeText(body))
     if (format === 'yaml') return Buffer.from(jsonOfYaml(decodeText(body)))
-    if (format === 'cbor') return Buffer.from(jsonText(readCbor(body)))
-    const values = Array.from(readSmile(body), jsonText)
+    if (format === 'cbor') return Buffer.from(writeJson(readCbor(body)))
+    const values = Array.from(readSmile(body), writeJson)
     return Buffer.from(values.length === 1 ? values[0] : `${values.join('\n')}\n`)
   } catch (cause) {
     throw new SearchError(400, 'x_content_parse_exception', `the body is not valid ${format}: ${(cause as Error).message}`)
@@ -60,6 +62,13 @@ function jsonOfYaml(text: string): string {
   return write(document.contents)
 }
 
+const floatTag: ScalarTag = {
+  tag: 'tag:yaml.org,2002:float',
+  default: true,
+  identify: (value) => value instanceof Float,
+  resolve: Number,
+  stringify: ({ value }) => String(value),
+}
 export function yamlText(json: string): string {
-  return `---\n${stringify(JSON.parse(json))}`
+  return `---\n${stringify(parseKept(json), { customTags: [floatTag] })}`
 }

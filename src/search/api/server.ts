@@ -1,10 +1,11 @@
 /** Handles HTTP calls: decompresses the body, finds the route, and gives every response the form that clients check. */
 import { constants, gunzipSync, inflateSync } from 'node:zlib'
+import { writeJson } from '../../text/json.ts'
 import type { HttpCall, HttpReply } from '../../host/http.ts'
 import type { SearchNode } from '../node.ts'
 import { SearchError } from './errors.ts'
 import { filterPath } from './filter-path.ts'
-import { jsonText, prettyJson } from './json-text.ts'
+import { prettyJson } from './json-text.ts'
 import { bodyBytesMax } from './limits.ts'
 import { asJson, formatOf, yamlText } from './media-types.ts'
 import { ApiRequest } from './request.ts'
@@ -78,7 +79,7 @@ export class SearchApi {
     return new SearchError(500, 'exception', error instanceof Error ? error.message : String(error))
   }
   #plainError(call: HttpCall, status: number, error: string, headers: Record<string, string> = {}): HttpReply {
-    return { status, headers: { ...this.#headers(call, plainType), ...headers }, body: jsonText({ error, status }) }
+    return { status, headers: { ...this.#headers(call, plainType), ...headers }, body: writeJson({ error, status }) }
   }
   #headers(call: HttpCall, type: string): Record<string, string> {
     const opaque = call.headers['x-opaque-id']
@@ -88,7 +89,7 @@ export class SearchApi {
     const { status = 200, body, headers = {}, isFiltered = false } = answer
     if (typeof body === 'string') return { status, headers: { ...this.#headers(call, 'text/plain; charset=UTF-8'), ...headers }, body }
     const filter = request?.text('filter_path')
-    const text = jsonText(filter && !isFiltered ? filterPath(body, filter) : body)
+    const text = writeJson(filter && !isFiltered ? filterPath(body, filter) : body)
     if (request?.text('format') === 'yaml' || call.headers.accept?.startsWith('application/yaml'))
       return { status, headers: { ...this.#headers(call, 'application/yaml'), ...headers }, body: yamlText(text) }
     const isPretty = request !== undefined && ['', 'true'].includes(request.text('pretty') ?? 'false')

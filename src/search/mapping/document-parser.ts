@@ -1,11 +1,13 @@
 /** Parses a JSON document into the values of its fields for a segment. Unknown fields are added to the mapping. */
+import { Float } from '../../text/numbers.ts'
+import { hasUnusualNumbers, readJson } from '../../text/json.ts'
+import { parseJson } from '../api/json-text.ts'
 import { illegalArgument, SearchError } from '../api/errors.ts'
 import type { DateFormats } from '../dates/date-format.ts'
 import type { FieldValue } from '../engine/field-writers.ts'
 import { textOfBytes, type SourceBytes } from '../engine/source-bytes.ts'
 import { dynamicField } from './dynamic-mapping.ts'
 import { DocumentScanner, Members, type ValueParser } from './document-scanner.ts'
-import { parseExactly, withFractions } from './exact-json.ts'
 import { fieldTypes } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { javaText, type Mapping } from './mapping.ts'
@@ -44,6 +46,12 @@ const typeConflict = (path: string, one: string, other: string): SearchError =>
 
 /** The source contains a number with more digits than a double has. */
 class InexactNumber extends Error {}
+
+/** Makes 0.5 of floats such as `1.0`, which decide the type of a new field and look like integers. Undefined if there are none. */
+function withFractions(source: string): unknown {
+  const unusual = (value: bigint | Float): unknown => (value instanceof Float ? 0.5 : value)
+  return hasUnusualNumbers(source) ? readJson(source, { anyDepth: true, unusual }) : undefined
+}
 
 const ignoredField = new Field({
   name: '_ignored',
@@ -157,7 +165,7 @@ export class DocumentParser implements ValueParser {
     this.#begin()
     const document = newDocument()
     try {
-      this.#object(this.#mapping.root, this.#isExact ? (parseExactly(source) as Json) : json, document, 'true')
+      this.#object(this.#mapping.root, this.#isExact ? (parseJson(source) as Json) : json, document, 'true')
     } catch (error) {
       if (!(error instanceof InexactNumber)) throw error
       this.#isExact = true

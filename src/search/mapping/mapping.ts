@@ -1,4 +1,5 @@
 /** The mapping of one index: its fields, their changes by requests, and their form in responses. */
+import { writeJson } from '../../text/json.ts'
 import type { Analyzer, Analyzers } from '../analysis/analyzers.ts'
 import { illegalArgument, SearchError } from '../api/errors.ts'
 import type { DateFormats } from '../dates/date-format.ts'
@@ -6,7 +7,6 @@ import { isPattern, wildcard } from '../names.ts'
 import { fieldTypes, isDate } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { userPattern, watched } from '../analysis/user-pattern.ts'
-import { jsonText } from '../api/json-text.ts'
 
 type Json = Record<string, unknown>
 
@@ -276,7 +276,7 @@ export class Mapping {
     const isOpenConstant = old.type === 'constant_keyword' && old.params.value === undefined
     const changeable = isOpenConstant ? ['meta', 'value'] : (fieldTypes[old.type].changeable ?? [])
     const conflicts = Object.keys(fieldTypes[old.type].defaults).filter(
-      (key) => !changeable.includes(key) && jsonText(old.params[key]) !== jsonText(changed.params[key]),
+      (key) => !changeable.includes(key) && writeJson(old.params[key]) !== writeJson(changed.params[key]),
     )
     if (conflicts.length > 0)
       throw illegalArgument(
@@ -409,7 +409,7 @@ export function fieldJson(field: Field): Json {
   const params: Json = {}
   for (const key of Object.keys(field.params).sort()) {
     const value = field.params[key]
-    if (key === 'isHidden' || value === undefined || jsonText(value) === jsonText(defaults[key])) continue
+    if (key === 'isHidden' || value === undefined || writeJson(value) === writeJson(defaults[key])) continue
     // A search analyzer that equals the analyzer is not shown.
     params[key] = value
   }

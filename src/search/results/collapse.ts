@@ -1,4 +1,5 @@
 /** `collapse`: returns only the best hit for each value of a field. */
+import { writeJson } from '../../text/json.ts'
 import { illegalArgument } from '../api/errors.ts'
 import type { Json } from '../query/context.ts'
 import { columnField, columnValues, formatterOf } from './field-values.ts'
@@ -24,7 +25,7 @@ export function collapsed(hits: readonly Hit[], options: Json): Collapsed[] {
   const groups = new Map<unknown, Hit[]>()
   for (const hit of hits) {
     const value = valueOf(hit)
-    const key = value === null || typeof value !== 'object' ? value : JSON.stringify(value)
+    const key = value === null || typeof value !== 'object' ? value : writeJson(value)
     const group = groups.get(key)
     if (group) group.push(hit)
     else groups.set(key, [hit])

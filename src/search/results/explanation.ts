@@ -1,4 +1,5 @@
 /** `explain`: describes the score of a hit by the parts that the clauses of a `bool` query add. */
+import { writeJson } from '../../text/json.ts'
 import { double } from '../api/json-text.ts'
 import { hasBit } from '../engine/bits.ts'
 import type { Json, QueryContext } from '../query/context.ts'
@@ -31,7 +32,7 @@ export function explained(context: QueryContext, json: unknown, { view, document
   if (!isMatch) return { value: double(0), description: `no match on ${kind}`, details: [] }
   return {
     value: double(score),
-    description: details.length > 0 ? 'sum of:' : `weight(${kind}: ${JSON.stringify(body)}), result of:`,
+    description: details.length > 0 ? 'sum of:' : `weight(${kind}: ${writeJson(body)}), result of:`,
     details,
   }
 }

@@ -1,7 +1,6 @@
 /** A hit in the form of the response. */
-import { double, type Double } from '../api/json-text.ts'
+import { double, parseJson, type Double } from '../api/json-text.ts'
 import { hasBit } from '../engine/bits.ts'
-import { parseJson } from '../mapping/exact-json.ts'
 import type { SearchNode } from '../node.ts'
 import type { Json } from '../query/context.ts'
 import { explanation } from './explanation.ts'

@@ -1,5 +1,5 @@
 /** The matching objects of a nested field, as hits within a hit. */
-import { double } from '../api/json-text.ts'
+import { double, parseJson, parseKept } from '../api/json-text.ts'
 import { and, hasBit, membersOf, newBits, setBit } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
 import { documentsOf } from '../query/nested-query.ts'
@@ -27,8 +27,8 @@ export function nestedHit(
   const children = documentsOf(segment, path)
   let offset = 0
   for (let at = document - 1; at >= 0 && !(segment.roots && hasBit(segment.roots, at)); at--) if (hasBit(children, at)) offset++
-  const object = valuesAt(JSON.parse(segment.facts.source(root)), path)[offset]
-  const wrapped = path.split('.').reduceRight<unknown>((value, part) => ({ [part]: value }), object)
+  const objectBy = (parse: typeof parseJson): unknown => valuesAt(parse(segment.facts.source(root)), path)[offset]
+  const wrapped = path.split('.').reduceRight<unknown>((value, part) => ({ [part]: value }), objectBy(parseJson))
   const highlight = request.highlight && query && highlightsOf(request.highlight, query, context, wrapped)
   const filter = sourceFor(context.index, request.source)
   return {
@@ -38,7 +38,7 @@ export function nestedHit(
     ...(request.version && { _version: segment.facts.versions[root] }),
     ...(request.seqNo && { _seq_no: segment.facts.seqNos[root], _primary_term: 1 }),
     _score: sorters ? null : double(inner.score),
-    _source: filter.isShown ? filterSource(object, filter) : undefined,
+    _source: filter.isShown ? filterSource(objectBy(parseKept), filter) : undefined,
     ...(request.docvalueFields.length > 0 && { fields: columnFields(context, request.docvalueFields, segment, document) }),
     ...(highlight && { highlight }),
     ...(sorters && { sort: inner.values.map((value, at) => sorters[at].shown(value)) }),

@@ -1,4 +1,5 @@
 /** `profile: true`: the duration of each query and aggregation, in the form that Kibana's profiler displays. */
+import { writeJson } from '../../text/json.ts'
 import type { Json } from '../query/context.ts'
 
 /** The parts of an aggregation that its profile shows. */
@@ -18,7 +19,7 @@ export function queryProfile(query: unknown, ms: number): Json {
     query: [
       {
         type: `${camel(kind)}Query`,
-        description: JSON.stringify(body),
+        description: writeJson(body),
         time_in_nanos: nanosOf(ms),
         breakdown: { score: nanosOf(ms), score_count: 1 },
       },

@@ -1,8 +1,9 @@
 /** `_source`: selects the members of a document for the response. */
+import { Float } from '../../text/numbers.ts'
+import { JsonText } from '../../text/json.ts'
 import { parsingError } from '../api/errors.ts'
-import { JsonText } from '../api/json-text.ts'
+import { parseKept } from '../api/json-text.ts'
 import type { ApiRequest } from '../api/request.ts'
-import { parseKept } from '../mapping/exact-json.ts'
 import { byName, listOf, wildcard } from '../names.ts'
 import type { Json } from '../query/context.ts'
 import type { Index } from '../searchable-index.ts'
@@ -78,7 +79,7 @@ function keep(value: unknown, path: string, matchers: readonly Matcher[]): unkno
     const kept = value.map((item) => keep(item, path, matchers)).filter((item) => item !== undefined)
     return kept.length > 0 ? kept : undefined
   }
-  if (value === null || typeof value !== 'object' || value instanceof JsonText) return undefined
+  if (value === null || typeof value !== 'object' || value instanceof Float) return undefined
   const kept = byName()
   for (const [key, member] of Object.entries(value)) {
     const at = path === '' ? key : `${path}.${key}`
@@ -92,7 +93,7 @@ function keep(value: unknown, path: string, matchers: readonly Matcher[]): unkno
 }
 function drop(value: unknown, path: string, matchers: readonly Matcher[]): unknown {
   if (Array.isArray(value)) return value.map((item) => drop(item, path, matchers))
-  if (value === null || typeof value !== 'object' || value instanceof JsonText) return value
+  if (value === null || typeof value !== 'object' || value instanceof Float) return value
   const kept = byName()
   for (const [key, member] of Object.entries(value)) {
     const at = path === '' ? key : `${path}.${key}`

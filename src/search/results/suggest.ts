@@ -1,4 +1,5 @@
 /** `suggest`: corrections of words (`term`) and texts (`phrase`), and completions (`completion`). */
+import { JsonText } from '../../text/json.ts'
 import { parsingError } from '../api/errors.ts'
 import { Double, double } from '../api/json-text.ts'
 import { prefixRange } from '../engine/terms.ts'
@@ -103,7 +104,7 @@ function completions(text: string, options: Json, contexts: readonly QueryContex
         for (let at = from; at < to; at++) {
           const term = part.ordinals[at] < 0 ? undefined : part.terms.get(part.ordinals[at])
           if (term === undefined || !term.toLowerCase().startsWith(wanted)) continue
-          const source = JSON.parse(segment.facts.source(document)) as unknown
+          const source = new JsonText(segment.facts.source(document))
           found.set(`${term}\0${segment.facts.id(document)}`, {
             text: term,
             _index: index.name,

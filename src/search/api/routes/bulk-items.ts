@@ -1,9 +1,9 @@
 /** The member `items` of a response to `_bulk`. Successful writes differ only in a few values, so their text is prepared once. */
+import { JsonText, writeJson } from '../../../text/json.ts'
 import type { Written } from '../../engine/documents.ts'
 import type { Json } from '../../query/context.ts'
 import type { Index } from '../../searchable-index.ts'
 import { filterPath } from '../filter-path.ts'
-import { JsonText, jsonText } from '../json-text.ts'
 import type { Answer } from '../router.ts'
 import { writtenBody } from './documents.ts'
 
@@ -51,7 +51,7 @@ export class BulkItems {
       status: result === 'created' ? 201 : 200,
     }
     const filtered = this.#filtered(shown, item)
-    return { shown, index, result, pieces: filtered === undefined ? undefined : jsonText(filtered).split(/"\\u0000(id|version|seqNo)"/) }
+    return { shown, index, result, pieces: filtered === undefined ? undefined : writeJson(filtered).split(/"\\u0000(id|version|seqNo)"/) }
   }
   #filtered(action: string, item: Json): unknown {
     const items = [{ [action]: item }]

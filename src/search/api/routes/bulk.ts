@@ -1,7 +1,7 @@
 /** `_bulk`: many writes in one request, each with its own result. */
+import { parseKept } from '../json-text.ts'
 import { IntList } from '../../engine/int-list.ts'
 import { noSource, textOfBytes, type SourceBytes } from '../../engine/source-bytes.ts'
-import { parseKept } from '../../mapping/exact-json.ts'
 import type { SearchNode } from '../../node.ts'
 import type { Json } from '../../query/context.ts'
 import { sourceFilterOf, requestedSource, shownSource } from '../../results/source-filter.ts'

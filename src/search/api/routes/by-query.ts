@@ -1,4 +1,5 @@
 /** Writes to all documents that a query finds: `_delete_by_query`, `_update_by_query`, `_reindex`. */
+import { writeJson } from '../../../text/json.ts'
 import { bytesOfText } from '../../engine/source-bytes.ts'
 import { listOf } from '../../names.ts'
 import type { SearchNode } from '../../node.ts'
@@ -12,7 +13,6 @@ import type { Index } from '../../searchable-index.ts'
 import { checkBlock, deleteDocument, indexDocument, versionTypeOf, writeIndex } from '../../writes.ts'
 import { byQueryShape, reindexShape } from '../body-shapes.ts'
 import { illegalArgument, invalidRequest, parsingError, SearchError } from '../errors.ts'
-import { jsonText } from '../json-text.ts'
 import { checkFields } from '../known-fields.ts'
 import type { ApiRequest } from '../request.ts'
 import { route, type Answer, type Route } from '../router.ts'
@@ -137,7 +137,7 @@ function reindex(node: SearchNode, request: ApiRequest): Answer {
     write: (one) => {
       const index = writeIndex(node, destination, { pipeline: text(dest.pipeline) })
       const routing = rule === 'keep' ? one.routing : rule === 'discard' ? undefined : rule.slice(1)
-      const copy = bytesOfText(jsonText(shownSource(one.source, { ...search.source, isShown: true })))
+      const copy = bytesOfText(writeJson(shownSource(one.source, { ...search.source, isShown: true })))
       const { result } = indexDocument(node, index, one.id, copy, dest.op_type === 'create', { routing, versionType, version: one.version })
       return { index, result: result === 'created' ? 'created' : 'updated' }
     },

@@ -1,7 +1,7 @@
 /** Single documents: index, create, get, delete, update, and several at once. */
+import { parseJson, parseKept } from '../json-text.ts'
 import type { StoredDocument, Written } from '../../engine/documents.ts'
 import { wholeBytes } from '../../engine/source-bytes.ts'
-import { parseJson, parseKept } from '../../mapping/exact-json.ts'
 import type { SearchNode } from '../../node.ts'
 import { queryContext } from '../../query/compile.ts'
 import type { Json } from '../../query/context.ts'

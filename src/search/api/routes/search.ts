@@ -1,4 +1,5 @@
 /** `_search`, `_msearch`, `_count`, scrolls and points in time. */
+import { writeJson } from '../../../text/json.ts'
 import type { SearchNode } from '../../node.ts'
 import { expansionOf } from '../../indices.ts'
 import { listOf } from '../../names.ts'
@@ -259,7 +260,7 @@ function validate(node: SearchNode, request: ApiRequest): Answer {
     const context = queryContext({ index, searcher, now: node.clock.now(), requestText: request.bodyText() })
     try {
       if (query !== undefined) compileQuery(query, context)
-      explanations.push({ index: index.name, valid: true, explanation: query === undefined ? '*:*' : JSON.stringify(query) })
+      explanations.push({ index: index.name, valid: true, explanation: query === undefined ? '*:*' : writeJson(query) })
     } catch (error) {
       if (!(error instanceof SearchError)) throw error
       if (error.type === 'parsing_exception') return invalid(error)
