@@ -67,6 +67,8 @@ export interface DiskFile {
   truncateSync(size: number): void
   size(): Promise<number>
   sizeSync(): number
+  /** Whether the file has no name any more. */
+  isRemoved?(): Promise<boolean>
   close(): Promise<void>
   closeSync(): void
 }
@@ -103,6 +105,8 @@ export interface Disk {
   ): Promise<void>
   facts(path: string): Promise<FileFacts | undefined>
   factsSync(path: string): FileFacts | undefined
+  /** The path without symbolic links. Undefined if the disk has no such thing. */
+  realPath?(path: string): Promise<string>
   /** Names in a directory, sorted. */
   list(directory: string): Promise<string[]>
   /** Creates the directory and its parents. An existing one is no error. */

@@ -1,6 +1,6 @@
 /** The disk on Node. */
 import * as fs from 'node:fs'
-import { open, mkdir, readdir, rename, rm, stat, statfs, utimes, writeFile } from 'node:fs/promises'
+import { open, mkdir, readdir, realpath, rename, rm, stat, statfs, utimes, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { Disk, FileFacts } from './host.ts'
 import { checkIsFile, NodeFile } from './node-file.ts'
@@ -10,13 +10,17 @@ const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_TRUNC } = fs.constants
 /** Without this flag, opening a pipe that has no other end would block for ever. Windows has neither such pipes nor the flag. */
 const nonBlocking = (fs.constants.O_NONBLOCK as number | undefined) ?? 0
 const flagsOf = { read: O_RDONLY | nonBlocking, write: O_RDWR | nonBlocking, create: O_RDWR | O_CREAT | nonBlocking } as const
-function factsOf(stats: fs.Stats): FileFacts {
+/** Inodes and devices have 64 bits, of which a number holds 53. Such files are rare, and only they pay for a second call. */
+const isExact = ({ dev, ino }: fs.Stats): boolean => Number.isSafeInteger(dev) && Number.isSafeInteger(ino)
+function factsOf(stats: fs.Stats | fs.BigIntStats): FileFacts {
+  // Node returns the upper half of the 64 bits as negative numbers.
+  const unsigned = (number: number | bigint): number | bigint => (typeof number === 'bigint' ? BigInt.asUintN(64, number) : number)
   return {
     kind: stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : 'other',
-    size: stats.size,
-    modifiedMs: stats.mtimeMs,
-    id: `${stats.dev}:${stats.ino}`,
-    permissions: stats.mode & 0o777,
+    size: Number(stats.size),
+    modifiedMs: 'mtimeNs' in stats ? Number(stats.mtimeNs / 1000n) / 1000 : stats.mtimeMs,
+    id: `${unsigned(stats.dev)}:${unsigned(stats.ino)}`,
+    permissions: Number(stats.mode) & 0o777,
   }
 }
 const missing = (error: unknown): boolean =>
@@ -61,7 +65,8 @@ export const nodeDisk: Disk = {
   },
   async facts(path) {
     try {
-      return factsOf(await stat(path))
+      const stats = await stat(path)
+      return factsOf(isExact(stats) ? stats : await stat(path, { bigint: true }))
     } catch (error) {
       if (missing(error)) return undefined
       throw error
@@ -69,8 +74,10 @@ export const nodeDisk: Disk = {
   },
   factsSync(path) {
     const stats = fs.statSync(path, { throwIfNoEntry: false })
-    return stats && factsOf(stats)
+    const exact = !stats || isExact(stats) ? stats : fs.statSync(path, { throwIfNoEntry: false, bigint: true })
+    return exact && factsOf(exact)
   },
+  realPath: (path) => realpath(path),
   list: async (directory) => (await readdir(directory)).sort(),
   async makeDirectory(path) {
     await mkdir(path, { recursive: true })

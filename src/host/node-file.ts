@@ -95,6 +95,9 @@ export class NodeFile implements DiskFile {
   sizeSync(): number {
     return fs.fstatSync(this.#open()).size
   }
+  isRemoved(): Promise<boolean> {
+    return new Promise((done, failed) => fs.fstat(this.#open(), (error, facts) => (error ? failed(error) : done(facts.nlink === 0))))
+  }
   close(): Promise<void> {
     if (this.#fd < 0) return Promise.resolve()
     const fd = this.#fd

@@ -1,5 +1,4 @@
 /** The encoding of a log file. */
-import type { LogFile } from './log-file.ts'
 import type { Section } from './settings.ts'
 
 /** Names that Filebeat has and `TextDecoder` does not. `utf-16-bom` takes the byte order from the file's mark. */
@@ -26,9 +25,8 @@ export function encodingOf(settings: Section): string | undefined {
   }
 }
 /** The encoding and the size of a byte-order mark at the beginning. */
-export async function markOf(file: LogFile, encoding: string | undefined): Promise<{ encoding: string; size: number }> {
-  const bytes = Buffer.alloc(3)
-  const head = bytes.toString('hex', 0, await file.read(bytes, 0))
+export function markOf(first: Buffer, encoding: string | undefined): { encoding: string; size: number } {
+  const head = first.toString('hex', 0, 3)
   const marked = head === 'efbbbf' ? 'utf-8' : head.startsWith('fffe') ? 'utf-16le' : head.startsWith('feff') ? 'utf-16be' : undefined
   return {
     encoding: encoding ?? marked ?? 'utf-8',

@@ -1,17 +1,13 @@
 /** Reads one file from the saved position to its end, and continues when it grows. */
-import type { Disk } from '../host/host.ts'
+import type { FollowedFile } from '../tailing/followed-file.ts'
 import { markOf } from './encoding.ts'
 import { flag, ShippedEvent, type Fields, type LineTemplate } from './event.ts'
 import { LineSplitter, type LineTaker } from './line-splitter.ts'
-import { openSame, type LogFile } from './log-file.ts'
 import { isEmpty, limit, type Message, type Parser } from './parser.ts'
-import { bytesOf, headSizeMax, isOf, type FileState } from './registry.ts'
 import type { Shaping } from './shaping.ts'
 
 interface HarvesterOptions {
-  readonly disk: Disk
-  readonly state: FileState
-  readonly file: LogFile
+  readonly file: FollowedFile
   readonly encoding: string | undefined
   readonly messageBytesMax: number
   /** Receives what the parsers have produced. */
@@ -27,20 +23,17 @@ interface Harvest {
   readonly from: number
   /** A restart continues at this offset once the outputs have accepted the events. */
   readonly to: number
-  /** The first bytes of the file, up to a kilobyte. */
-  readonly head: Buffer
-  /** The last bytes before `to`, up to a kilobyte. */
-  readonly tail: Buffer
+  /** The checksum of the bytes before `to`. */
+  readonly tail: string
 }
 
 export class Harvester {
-  readonly state: FileState
   readonly #options: HarvesterOptions
+  /** Events keep this name if the file is renamed. */
+  readonly path: string
   readonly #template: LineTemplate | undefined
   readonly #stops: number[]
-  #splitter: LineSplitter | undefined
-  #file: LogFile | undefined
-  #head: Buffer = Buffer.alloc(0)
+  readonly #splitter: LineSplitter
   /** Everything below this offset became events or was left out. */
   #done: number
   /** The offsets behind the last line that was read, and behind the last one that the parsers returned. */
@@ -50,13 +43,17 @@ export class Harvester {
   #isAtEnd = true
 
   constructor(options: HarvesterOptions) {
-    const { state, parsers, shaping, stops } = options
+    const { file, encoding, messageBytesMax, parsers, shaping, stops } = options
     this.#options = options
-    this.#file = options.file
-    this.state = state
-    this.#done = state.offset
-    this.#template = parsers.length === 0 ? shaping.templateOf({ file: { path: state.path } }) : undefined
-    this.#stops = [...new Set(stops)].filter((stop) => stop > state.offset).sort((a, b) => a - b)
+    this.path = file.state.path
+    this.#done = file.position
+    this.#template = parsers.length === 0 ? shaping.templateOf({ file: { path: this.path } }) : undefined
+    this.#stops = [...new Set(stops)].filter((stop) => stop > this.#done).sort((a, b) => a - b)
+    const mark = markOf(file.head, encoding)
+    file.skip(mark.size)
+    // A parser may return a text that is much shorter than its line.
+    const bytesMax = messageBytesMax * (parsers.length > 0 ? 4 : mark.encoding.startsWith('utf-16') ? 2 : 1)
+    this.#splitter = new LineSplitter({ encoding: mark.encoding, bytesMax, offset: file.position })
   }
   /** The parsers hold lines back that will become events even if the file does not grow. */
   get isExpiring(): boolean {
@@ -66,69 +63,48 @@ export class Harvester {
   get isAtEnd(): boolean {
     return this.#isAtEnd
   }
-  get isOpen(): boolean {
-    return this.#file !== undefined
-  }
-  /** A compressed file does not grow. */
-  get isCompressed(): boolean {
-    return this.#file?.isCompressed ?? false
-  }
-  get position(): number {
-    return this.#splitter?.position ?? this.#done
+  /** The bytes that were read and are no event: a line without its end, or lines that wait for a further one. */
+  get rest(): { fromByte: number; bytes: number } {
+    const isHolding = this.#splitter.hasRest || this.#lineEnd > this.#done
+    return { fromByte: this.#done, bytes: isHolding ? this.#splitter.position - this.#done : 0 }
   }
 
   /**
    * Returns the next events, or none if the file has not grown and no line has waited too long. Reads into `room.chunk`. Events may keep
    * that buffer, and it is replaced then.
    */
-  async next(room: { chunk: Buffer }): Promise<Harvest | 'truncated' | undefined> {
-    const { disk, state, parsers, nowMs } = this.#options
-    // A renamed file stays open under its old name.
-    this.#file ??= await openSame(disk, state.path, state.id)
-    if (!this.#file) return undefined
-    this.#splitter ??= await this.#open(this.#file)
+  async next(room: { chunk: Buffer }): Promise<Harvest | undefined> {
+    const { file, parsers, nowMs } = this.#options
     const events: ShippedEvent[] = []
     const now = nowMs()
     const emit = (message: Message): void => this.#emit(message, now, events)
     const taker = this.#taker(now, events, emit)
     const [stop] = this.#stops
     let isStop = false
+    let failure: { error: unknown } | undefined
     do {
       const { chunk } = room
-      const wanted = stop === undefined ? chunk : chunk.subarray(0, Math.min(chunk.length, stop - this.position))
-      const read = wanted.length === 0 ? 0 : await this.#file.read(wanted, this.position)
-      if (read > 0 && !(await this.#isSameFile(this.#file))) return 'truncated'
+      const wanted = stop === undefined ? chunk : chunk.subarray(0, Math.min(chunk.length, stop - file.position))
+      // The lines of the earlier rounds must not get lost with an error.
+      const read = wanted.length === 0 ? 0 : await file.read(wanted).catch((error: unknown) => ((failure = { error }), 0))
+      if (failure && events.length === 0) throw failure.error
       this.#isAtEnd = read < wanted.length
       const before = events.length
       this.#splitter.take(wanted.subarray(0, read), taker)
       if (this.#template && events.length > before) room.chunk = Buffer.allocUnsafeSlow(chunk.length)
-      isStop = stop !== undefined && (read === 0 || this.position >= stop)
+      // The span waits for the copy of a file that has just been truncated.
+      if (read === 0 && events.length === 0 && file.isOverwritten) return undefined
+      isStop = stop !== undefined && (read === 0 || file.position >= stop)
     } while (stop !== undefined && !isStop)
     if (isStop) this.#stops.shift()
-    const waiting = parsers.map((parser, index) => parser.expire(now, (message) => this.#parse(index + 1, message, emit), isStop))
+    const isEnd = isStop || file.place === 'gone'
+    const waiting = parsers.map((parser, index) => parser.expire(now, (message) => this.#parse(index + 1, message, emit), isEnd))
     this.#isExpiring = waiting.includes('time')
     const from = this.#done
     this.#done = Math.max(from, waiting.some(Boolean) ? this.#emittedEnd : this.#lineEnd)
     const to = this.#done
     if (events.length === 0 && to === from) return undefined
-    const tailFrom = this.#file.isCompressed ? to : Math.max(0, to - headSizeMax)
-    return { events, from, to, head: this.#head, tail: await bytesOf(this.#file, tailFrom, to - tailFrom) }
-  }
-  /** A truncated file may already be longer again than the part that was read, so compare its first bytes. */
-  async #isSameFile(file: LogFile): Promise<boolean> {
-    if (file.isCompressed) return true
-    const now = await bytesOf(file, 0, headSizeMax)
-    const isSame =
-      this.#head.length === 0 ? this.state.headSize === 0 || isOf(this.state, now) : now.subarray(0, this.#head.length).equals(this.#head)
-    if (isSame) this.#head = now
-    return isSame
-  }
-  async #open(file: LogFile): Promise<LineSplitter> {
-    const { encoding, messageBytesMax, parsers } = this.#options
-    const mark = await markOf(file, encoding)
-    // A parser may return a text that is much shorter than its line.
-    const bytesMax = messageBytesMax * (parsers.length > 0 ? 4 : mark.encoding.startsWith('utf-16') ? 2 : 1)
-    return new LineSplitter({ encoding: mark.encoding, bytesMax, offset: Math.max(this.#done, mark.size) })
+    return { events, from, to, tail: await file.tailAt(to).catch(() => '') }
   }
 
   #taker(now: number, events: ShippedEvent[], emit: (message: Message) => void): LineTaker {
@@ -136,7 +112,7 @@ export class Harvester {
     const { isWanted } = this.#options
     const text = (line: string, offset: number, end: number, isCut: boolean): void => {
       this.#lineEnd = end
-      const fields: Fields = line === '' ? {} : { log: { file: { path: this.state.path }, offset } }
+      const fields: Fields = line === '' ? {} : { log: { file: { path: this.path }, offset } }
       if (isCut) flag(fields, 'truncated')
       this.#parse(0, { text: line, fields, timestamp: undefined, metadata: undefined, offset, end }, emit)
     }
@@ -165,10 +141,5 @@ export class Harvester {
     const event = new ShippedEvent(timestamp ?? now, fields, offset)
     event.metadata = metadata
     if (shaping.shape(event)) events.push(event)
-  }
-  async close(): Promise<void> {
-    const file = this.#file
-    this.#file = undefined
-    await file?.close()
   }
 }

@@ -1,5 +1,6 @@
 /** Finds files by patterns: `*`, `?`, `[a-z]`, `{a,b}`, and `**` for up to eight levels of folders, as in Filebeat. */
 import type { Disk } from '../host/host.ts'
+import { alternatives, nameMatcher } from '../tailing/patterns.ts'
 
 const depthMax = 8
 
@@ -11,10 +12,6 @@ export async function filesAt(disk: Disk, pattern: string): Promise<string[]> {
   }
   return [...found].sort()
 }
-function alternatives(pattern: string): string[] {
-  const match = /^(.*?)\{([^{}]*)\}(.*)$/s.exec(pattern)
-  return match ? match[2].split(',').flatMap((choice) => alternatives(match[1] + choice + match[3])) : [pattern]
-}
 async function walk(disk: Disk, folder: string, parts: readonly string[], found: Set<string>): Promise<void> {
   const [part, ...rest] = parts
   const at = (name: string): string => (folder === '/' ? `/${name}` : folder === '.' ? name : `${folder}/${name}`)
@@ -25,7 +22,8 @@ async function walk(disk: Disk, folder: string, parts: readonly string[], found:
     }
     return
   }
-  const names = /[*?[]/.test(part) ? (await namesIn(disk, folder)).filter((name) => matcherOf(part).test(name)) : [part]
+  const matcher = /[*?[]/.test(part) ? nameMatcher(part) : undefined
+  const names = matcher ? (await namesIn(disk, folder)).filter((name) => matcher.test(name)) : [part]
   for (const name of names) {
     const path = at(name)
     const facts = await disk.facts(path).catch(() => undefined)
@@ -41,12 +39,4 @@ async function foldersIn(disk: Disk, folder: string): Promise<string[]> {
   const names = (await namesIn(disk, folder)).map((name) => (folder === '/' ? `/${name}` : folder === '.' ? name : `${folder}/${name}`))
   const kinds = await Promise.all(names.map((path) => disk.facts(path).catch(() => undefined)))
   return names.filter((_, index) => kinds[index]?.kind === 'directory')
-}
-function matcherOf(part: string): RegExp {
-  const source = part.replace(
-    /\[(!|\^)?((?:\\.|[^\]\\])+)\]|[*?]|[\\^$.+()[\]{}|]/g,
-    (sign, negated: string | undefined, set: string | undefined) =>
-      set !== undefined ? `[${negated ? '^' : ''}${set}]` : sign === '*' ? '[^/]*' : sign === '?' ? '[^/]' : `\\${sign}`,
-  )
-  return new RegExp(`^${source}$`, 's')
 }

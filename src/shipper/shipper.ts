@@ -1,10 +1,11 @@
 /** Ships lines of files to outputs, at least once: a position is saved only when every output has accepted everything before it. */
 import { join } from 'node:path'
 import type { Host, Lock } from '../host/host.ts'
+import { meanwhile } from '../tailing/meanwhile.ts'
 import { Backlog } from './backlog.ts'
 import { mergeInto, type Fields } from './event.ts'
 import { FileInput } from './inputs/file-input.ts'
-import type { Activity, Input, InputContext } from './inputs/input.ts'
+import type { Activity, Input, InputContext, Ship } from './inputs/input.ts'
 import { StdinInput } from './inputs/stdin-input.ts'
 import { moduleInputs } from './modules.ts'
 import type { Output, OutputContext } from './outputs/output.ts'
@@ -82,23 +83,28 @@ export class Shipper {
     const backlog = new Backlog(outputs)
     const room = { chunk: Buffer.allocUnsafeSlow(chunkSize) }
     let [scanAt, savedAt] = [0, clock.monotonic()]
+    const scanIfDue = async (): Promise<void> => {
+      const now = clock.monotonic()
+      if (now < scanAt) return
+      for (const input of this.#inputs) await input.scan()
+      // Spans from here on are remembered under the current file names.
+      if (this.#data?.registry.hasNew) await this.#save(outputs, false)
+      // Frequent scans find files that rotation soon takes away. They may need a twentieth of the time.
+      const end = clock.monotonic()
+      scanAt = end + Math.min(Math.max(20 * (end - now), scanMsMin), ...this.#inputs.map(({ scanMs }) => scanMs))
+    }
+    const saveIfDue = async (): Promise<void> => {
+      if (clock.monotonic() - savedAt < saveEveryMs) return
+      await this.#save(outputs, false)
+      savedAt = clock.monotonic()
+    }
+    const ship: Ship = (...shipment) => meanwhile(backlog.ship(...shipment), timers, scanMsMin, () => scanIfDue().then(saveIfDue))
     try {
       while (!this.#isStopped) {
-        const now = clock.monotonic()
-        if (now >= scanAt) {
-          for (const input of this.#inputs) await input.scan()
-          // Spans from here on are remembered under the current file names.
-          if (this.#data?.registry.hasNew) await this.#save(outputs, false)
-          // Frequent scans find files that rotation soon takes away. They may need a twentieth of the time.
-          const end = clock.monotonic()
-          scanAt = end + Math.min(Math.max(20 * (end - now), scanMsMin), ...this.#inputs.map(({ scanMs }) => scanMs))
-        }
+        await scanIfDue()
         const found = new Set<Activity>()
-        for (const input of this.#inputs) found.add(await input.read((...shipment) => backlog.ship(...shipment), room))
-        if (clock.monotonic() - savedAt >= saveEveryMs) {
-          await this.#save(outputs, false)
-          savedAt = clock.monotonic()
-        }
+        for (const input of this.#inputs) found.add(await input.read(ship, room))
+        await saveIfDue()
         if (found.has('busy')) continue
         if (once && !found.has('soon')) break
         await timers.sleep(idleMs)

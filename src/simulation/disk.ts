@@ -118,6 +118,10 @@ export class SimulatedDisk implements Disk {
     this.#durableNames.set(path, inode)
   }
 
+  hasName(inode: Inode): boolean {
+    return [...this.#names.values()].includes(inode)
+  }
+
   /** Releases the locks of a process that has ended. Its writes stay, synced or not. */
   dropLocks(): void {
     this.#locks.clear()
@@ -139,8 +143,9 @@ export class SimulatedDisk implements Disk {
   #copyOf(names: ReadonlyMap<string, Inode | 'directory'>, contentOf: (inode: Inode) => Buffer): SimulatedDisk {
     const copy = new SimulatedDisk()
     copy.now = this.now
+    copy.#nextId = this.#nextId
     for (const [path, entry] of names) {
-      const twin = entry === 'directory' ? entry : new Inode(copy.#nextId++, contentOf(entry))
+      const twin = entry === 'directory' ? entry : new Inode(entry.id, contentOf(entry))
       if (twin !== 'directory' && entry !== 'directory') twin.modifiedMs = entry.modifiedMs
       copy.#names.set(path, twin)
       copy.#durableNames.set(path, twin)
@@ -359,6 +364,9 @@ export class SimulatedFile implements DiskFile {
   }
   sizeSync(): number {
     return this.#inode.size
+  }
+  async isRemoved(): Promise<boolean> {
+    return !this.#disk.hasName(this.#inode)
   }
   async close(): Promise<void> {
     this.#isOpen = false

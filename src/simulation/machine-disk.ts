@@ -161,6 +161,9 @@ class MachineFile implements DiskFile {
   async size(): Promise<number> {
     return this.#disk.during(() => this.#alive.sizeSync())
   }
+  async isRemoved(): Promise<boolean> {
+    return this.#disk.during(() => this.#alive.isRemoved())
+  }
   closeSync(): void {
     this.#file.closeSync()
   }

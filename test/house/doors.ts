@@ -95,10 +95,11 @@ export const doors: readonly Door[] = [
 
   { room: 'elastic', may: [] },
   { room: 'lumberjack', may: [] },
-  { room: 'shipper', may: ['elastic', 'lumberjack', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
+  { room: 'tailing', may: [] },
+  { room: 'shipper', may: ['elastic', 'lumberjack', 'tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
   { room: 'audit', may: ['elastic', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
   { room: 'search', may: [] },
-  { room: 'processor', may: ['elastic', 'lumberjack', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
+  { room: 'processor', may: ['elastic', 'lumberjack', 'tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
   { room: 'console', may: ['kafka/admin', 'kafka/client', 'kafka/protocol', 'zookeeper/client', 'elastic', 'security'] },
   {
     room: 'cli',

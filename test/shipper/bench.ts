@@ -1,4 +1,5 @@
 /** A shipper with a simulated disk, which prints its events. */
+import type { Host } from '../../src/host/host.ts'
 import type { Fields } from '../../src/shipper/event.ts'
 import { readSettings } from '../../src/shipper/settings.ts'
 import { Shipper } from '../../src/shipper/shipper.ts'
@@ -21,9 +22,17 @@ export async function shipped(
   print: (line: string) => void = () => {},
   nowMs?: () => number,
 ): Promise<Fields[]> {
-  const host = hostOn(disk, { start: startMs })
   const events: Fields[] = []
-  const shipper = await Shipper.open({
+  const take = (line: string): void => {
+    print(line)
+    events.push(JSON.parse(line) as Fields)
+  }
+  const shipper = await shipperOn(hostOn(disk, { start: startMs }), config, take, nowMs)
+  await shipper.run({ once: true })
+  return events
+}
+export function shipperOn(host: Host, config: string, print: (line: string) => void, nowMs?: () => number): Promise<Shipper> {
+  return Shipper.open({
     host,
     settings: readSettings(`${config}output.console: {}\n`, 'filebeat.yml'),
     dataDir: '/data',
@@ -33,16 +42,11 @@ export async function shipped(
     workingDir: '/srv/app',
     nowMs: nowMs ?? (() => host.clock.now()),
     stdout: (text) => {
-      for (const line of text.split('\n').filter(Boolean)) {
-        print(line)
-        events.push(JSON.parse(line) as Fields)
-      }
+      for (const line of text.split('\n').filter(Boolean)) print(line)
     },
     metadata: { beat: 'filebeat' },
     agent: { type: 'filebeat' },
     offsetOf: (zone, localMs) => (zone === 'Europe/Berlin' ? (localMs > Date.UTC(2026, 5) ? 2 : 1) : 0) * 3_600_000,
     http: { ask: () => Promise.reject(new Error('there is no server')), close: () => {} },
   })
-  await shipper.run({ once: true })
-  return events
 }

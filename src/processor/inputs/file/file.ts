@@ -1,12 +1,17 @@
 import { createHash } from 'node:crypto'
 import { basename, isAbsolute, join } from 'node:path'
+import { factsOfAll } from '../../../tailing/folders.ts'
+import type { FollowedFile } from '../../../tailing/followed-file.ts'
+import { Follower } from '../../../tailing/follower.ts'
+import { meanwhile } from '../../../tailing/meanwhile.ts'
+import { pathMatcher } from '../../../tailing/patterns.ts'
+import { unrotated } from '../../../tailing/rotated-names.ts'
 import { codecOf } from '../../codecs/codec.ts'
 import type { Fields } from '../../event/event.ts'
 import { wantsEcs } from '../../filter.ts'
 import type { Deliver } from '../../deliver.ts'
 import type { InputFactory } from '../../plugin-io.ts'
 import { putMissing } from '../fields.ts'
-import { openGzip } from './gzip-file.ts'
 import { FilePositions } from './positions.ts'
 import { WatchedFile, type Reading } from './watched-file.ts'
 
@@ -14,6 +19,9 @@ const dayMs = 86_400_000
 /** Chunks that are read from one file before the next file is read. */
 const turnChunks = 32
 const saveEveryMs = 1_000
+/** A writer may keep a file open that rotation has taken away. It is read until it has not changed for this long. */
+const renamedMs = 300_000
+const removedMs = 60_000
 
 /** Reads lines of files: `tail` follows growing files, `read` reads each file once from beginning to end. */
 export const file: InputFactory = (settings, io, make) => {
@@ -22,7 +30,7 @@ export const file: InputFactory = (settings, io, make) => {
   if (patterns.length === 0) settings.fail('needs the setting path')
   for (const pattern of patterns)
     if (!isAbsolute(pattern)) settings.fail(`path => ${pattern}: an absolute path is needed, such as /var/log/*.log`)
-  const excluded = settings.list('exclude').map(nameMatcher)
+  const isExcluded = pathMatcher(settings.list('exclude').map((pattern) => basename(pattern)))
   const isRead = settings.choice('mode', ['tail', 'read'], 'tail') === 'read'
   const startsAtEnd = settings.choice('start_position', ['beginning', 'end'], 'end') === 'end' && !isRead
   const delimiter = Buffer.from(settings.text('delimiter', '\n'))
@@ -48,18 +56,38 @@ export const file: InputFactory = (settings, io, make) => {
     settings.fail(`file_completed_action => ${completed} needs file_completed_log_path`)
   // Logstash's name for the file: in Logstash's data folder, this input continues at Logstash's positions.
   const hash = createHash('md5').update(patterns.join(',')).digest('hex')
+  const matches = pathMatcher(patterns)
+  const isListed = (path: string): boolean => matches(path) && !isExcluded(basename(path))
   const positions = new FilePositions(
     host,
     settings.text('sincedb_path', join(io.dataDir, 'plugins', 'inputs', 'file', `.sincedb_${hash}`)),
     keepMs,
+    (path) => isListed(path) || isListed(unrotated(path)),
   )
+  const follower = new Follower({
+    host,
+    states: positions,
+    closing: {
+      insideMs: closeOlderMs,
+      renamedMs: Math.min(closeOlderMs, renamedMs),
+      removedMs: Math.min(closeOlderMs, removedMs),
+      openMs: Infinity,
+    },
+    expectsRotation: !isRead,
+    beginsAtEnd: startsAtEnd,
+    ignoreOlderMs: ignoreOlderMs ?? Infinity,
+    openMax,
+    rememberMs: keepMs,
+  })
 
   let isStopped = false
   let wake = (): void => {}
-  /** By path. A renamed file is read to its end under its old name. */
-  const watched = new Map<string, WatchedFile>()
-  const rotated = new Set<WatchedFile>()
-  const finished = new Set<string>()
+  const watched = new WeakMap<FollowedFile, WatchedFile>()
+  /** In read mode: the size of each file when it was completed. */
+  const finished = new WeakMap<FollowedFile, number>()
+  let paths: readonly string[] = []
+  let scans = 0
+  let [scannedAt, savedAt] = [-Infinity, host.clock.monotonic()]
 
   const readingOf = (deliver: Deliver): Reading => {
     const name = host.network.hostName()
@@ -82,136 +110,93 @@ export const file: InputFactory = (settings, io, make) => {
     }
   }
 
-  const discover = async (reading: Reading, isFirst: boolean): Promise<void> => {
-    const paths = new Set((await Promise.all(patterns.map((pattern) => io.glob(pattern)))).flat())
-    const found: { path: string; id: string; size: number; modifiedMs: number }[] = []
-    for (const path of paths) {
-      if (excluded.some((matches) => matches(basename(path)))) continue
-      const facts = await host.disk.facts(path)
-      if (facts?.kind === 'file') found.push({ path, ...facts })
+  const scan = async (): Promise<void> => {
+    if (scans++ % discoverEvery === 0) {
+      const all = await Promise.all(patterns.map((pattern) => io.glob(pattern)))
+      // A path whose file rotation has just taken away stays in the list.
+      const followed = [...follower.files].flatMap(({ state, place }) => (place !== 'gone' && matches(state.path) ? [state.path] : []))
+      paths = [...new Set([...all.flat(), ...followed])].filter((path) => !isExcluded(basename(path)))
     }
+    const found = await factsOfAll(host.disk, paths)
     found.sort((one, other) => (byPath ? (one.path < other.path ? -1 : 1) : one.modifiedMs - other.modifiedMs))
-    if (isDescending) found.reverse()
-    for (const { path, id, size, modifiedMs } of found) {
-      if (watched.get(path)?.id === id || finished.has(`${id} ${modifiedMs} ${size}`)) continue
-      if (ignoreOlderMs !== undefined && host.clock.now() - modifiedMs > ignoreOlderMs) continue
-      if (watched.size >= openMax) {
-        logger.warn('more files match than max_open_files allows; the others wait until one is finished', { openMax })
-        break
-      }
-      const moved = [...watched.values(), ...rotated].find((one) => one.id === id)
-      if (moved) {
-        // The new name matches the pattern, too: the file continues under that name.
-        watched.delete(moved.path)
-        rotated.delete(moved)
-        const before = watched.get(path)
-        if (before) rotated.add(before)
-        moved.path = path
-        watched.set(path, moved)
-        continue
-      }
-      const before = watched.get(path)
-      if (before) rotated.add(before)
-      const known = positions.get(id) ?? positions.begin(id, path, isFirst && startsAtEnd ? size : 0)
-      const isCompressed = isRead && /\.gz(?:ip)?$/i.test(path)
-      watched.set(path, new WatchedFile(reading, path, id, known, isCompressed ? (at) => openGzip(host.disk, at) : undefined))
-    }
+    await follower.scan(isDescending ? found.reverse() : found)
+    scannedAt = host.clock.monotonic()
+  }
+  const saveIfDue = async (): Promise<void> => {
+    if (!positions.hasNew && host.clock.monotonic() - savedAt < saveMs) return
+    await positions.save()
+    savedAt = host.clock.monotonic()
+  }
+  /** While lines are read or wait for the outputs. */
+  const keepUp = async (): Promise<void> => {
+    if (host.clock.monotonic() - scannedAt >= statMs) await scan()
+    await saveIfDue()
   }
 
   /** Reads new data. Returns whether there may be more. */
-  const visit = async (one: WatchedFile, isRotated: boolean): Promise<boolean> => {
-    const facts = isRotated ? undefined : await host.disk.facts(one.path)
-    const isGone = facts?.id !== one.id
-    // A closed file that has not grown needs only its size.
-    if (!one.isOpen && (isGone || facts!.size === one.known.position) && !isRead) {
-      if (isGone) forget(one)
-      return false
-    }
-    if (!/\.gz(?:ip)?$/i.test(one.path) && (await one.size()) < one.known.position) {
-      logger.info('a file was truncated and is read from its beginning', { file: one.path })
-      one.restart()
-    }
-    if (await one.read(turnChunks)) return true
-    const quietMs = host.clock.now() - one.changedMs
-    if (codec.idleMs !== undefined && quietMs >= codec.idleMs) await one.flush({ isEnd: false })
-    if (isRead) await complete(one)
-    else if (isGone && !isRotated) {
-      watched.delete(one.path)
-      rotated.add(one)
-    } else if (quietMs > (isRotated ? Math.min(closeOlderMs, 60_000) : closeOlderMs)) {
-      if (isRotated) await one.flush({ isEnd: true })
-      await one.close()
-      if (isRotated) forget(one)
-    }
-    return false
+  const visit = async (one: FollowedFile, lines: WatchedFile): Promise<boolean> => {
+    if (one.file && one.hasUnread && (await lines.read(turnChunks))) return true
+    const quietMs = host.clock.now() - lines.changedMs
+    if (isRead) await completeIfRead(one, lines)
+    else if (one.place === 'gone') await lines.flush({ isEnd: true })
+    else if (quietMs >= (codec.idleMs ?? closeOlderMs) || (one.isFinal && !one.hasUnread)) await lines.flush({ isEnd: false })
+    return one.file !== undefined && one.hasUnread
   }
-  const forget = (one: WatchedFile): void => {
-    rotated.delete(one)
-    if (watched.get(one.path) === one) watched.delete(one.path)
-  }
-  const complete = async (one: WatchedFile): Promise<void> => {
-    await one.flush({ isEnd: true })
+  const completeIfRead = async (one: FollowedFile, lines: WatchedFile): Promise<void> => {
+    const { file, diskSize, state } = one
+    if (one.hasUnread || one.isOverwritten || one.place === 'missing' || finished.get(one) === diskSize) return
+    if (one.isBlank && diskSize !== 0 && (!file || (await file.end()).size > 0 || file.isCut)) return
+    finished.set(one, diskSize)
+    if (!one.isBlank && one.isCompressed && !one.isFinal)
+      return logger.warn('a compressed file ends too early; it is kept, and read on if it grows', { file: state.path })
+    await lines.flush({ isEnd: true })
     await one.close()
-    forget(one)
-    const facts = await host.disk.facts(one.path)
     await positions.save()
     if (completedLog !== undefined && completed !== 'delete') {
       const log = await host.disk.open(completedLog, 'create')
-      await log.write([Buffer.from(`${one.path}\n`)], await log.size())
+      await log.write([Buffer.from(`${state.path}\n`)], await log.size())
       await log.close()
     }
-    if (completed === 'log') finished.add(`${one.id} ${facts?.modifiedMs} ${facts?.size}`)
-    else {
-      await host.disk.remove(one.path)
-      positions.forget(one.id)
-    }
+    const facts = await host.disk.facts(state.path)
+    // The writer may have added lines, or replaced the file, while the outputs took the last ones.
+    if (completed === 'log' || facts?.id !== state.id || facts.size !== diskSize) return
+    await host.disk.remove(state.path)
+    await follower.forget(one)
   }
 
   return {
     keepsPosition: true,
     async run(deliver) {
-      const reading = readingOf(deliver)
+      const reading = readingOf((events) => meanwhile(deliver(events), host.timers, statMs, keepUp))
       await positions.load()
-      let savedMs = host.clock.now()
-      for (let turn = 0; !isStopped; turn++) {
-        if (turn % discoverEvery === 0) await discover(reading, turn === 0)
-        let hasMore = true
-        while (hasMore && !isStopped) {
+      while (!isStopped) {
+        await scan()
+        for (let hasMore = true; hasMore && !isStopped;) {
           hasMore = false
-          for (const one of [...rotated, ...watched.values()])
+          for (const one of follower.files) {
+            const lines = watched.get(one) ?? new WatchedFile(reading, one)
+            watched.set(one, lines)
             try {
-              hasMore = (await visit(one, rotated.has(one))) || hasMore
+              hasMore = (await visit(one, lines)) || hasMore
             } catch (error) {
               if (isStopped) break
-              logger.warn('a file cannot be read; trying again', { file: one.path, because: (error as Error).message })
-              if ((error as NodeJS.ErrnoException).code === 'ENOENT') forget(one)
-              else await one.rewind()
+              finished.delete(one)
+              lines.rewind()
+              await follower.failed(one, error)
             }
-          if (host.clock.now() - savedMs >= saveMs) {
-            await positions.save()
-            savedMs = host.clock.now()
           }
+          await (hasMore ? keepUp() : saveIfDue())
         }
-        if (isRead && exits && watched.size === 0) break
+        const isLeft = (one: FollowedFile): boolean => one.place === 'inside' && !one.isBlank && finished.get(one) !== one.diskSize
+        if (exits && !follower.isPending && ![...follower.files].some(isLeft)) break
         await Promise.race([host.timers.sleep(statMs), new Promise<void>((done) => (wake = done))])
       }
       await positions.save()
-      for (const one of [...rotated, ...watched.values()]) await one.close()
+      await follower.close()
     },
     stop() {
       isStopped = true
       wake()
     },
   }
-}
-
-/** Matches a file name against a pattern such as `*.gz` or `app-?.log`. */
-function nameMatcher(pattern: string): (name: string) => boolean {
-  const expression = basename(pattern)
-    .replace(/[\\^$.+()|]/g, '\\$&')
-    .replaceAll('*', '.*')
-    .replaceAll('?', '.')
-    .replace(/\{([^}]*)\}/g, (_, choices: string) => `(?:${choices.replaceAll(',', '|')})`)
-  const matches = new RegExp(`^${expression}$`, 's')
-  return (name) => matches.test(name)
 }

@@ -3,101 +3,160 @@
  *
  *     <inode> <major> <minor> <position> <seconds>.<generation> <path>
  *
- * `<seconds>` is the time of the last read. Logstash ignores its fraction, `<generation>`: a random number for each beginning of a file,
- * also after a truncation. Event ids contain it, so that a line has the same id when it is read again, and lines of another file with the
- * same inode have other ids.
+ * `<seconds>` is the time when the file was last seen. Logstash ignores its fraction, `<generation>`: a random number for each beginning of
+ * a file, also after a truncation. Event ids contain it, so that a line has the same id when it is read again, and lines of another file
+ * with the same inode have other ids.
+ *
+ * That format has no room for the checksums that recognize a content. They are in `<sincedb>.files`, which is saved first:
+ *
+ *     { "version": 1, "sincedb": [checksums of the last and the next sincedb], "files": [{ "generation", …a `FileState` }] }
+ *
+ * It counts only with one of these two sincedbs. So it is ignored after the sincedb was removed, edited or written by Logstash.
  */
 import { dirname } from 'node:path'
 import type { Host } from '../../../host/host.ts'
+import { checksum, inodeOf, isDetached, originOf, type FileState, type FileStates } from '../../../tailing/file-state.ts'
+import { ReservedFile } from '../../../tailing/reserved-file.ts'
 
-export interface FilePosition {
-  path: string
-  position: number
+interface Position extends FileState {
   generation: string
-  changedMs: number
 }
+interface Details {
+  readonly version: number
+  readonly sincedb: readonly string[]
+  readonly files: readonly Position[]
+}
+const version = 1
 
-export class FilePositions {
+export class FilePositions implements FileStates {
   readonly #host: Host
   readonly #path: string
+  readonly #details: ReservedFile
   readonly #keepMs: number
-  readonly #known = new Map<string, FilePosition>()
+  readonly #isOwn: (path: string) => boolean
+  readonly #own = new Set<Position>()
+  /** Positions of files that the pattern does not match, by id. */
+  readonly #others = new Map<string, Position>()
+  /** The checksum of the sincedb on disk. Undefined if it is missing or empty. */
+  #saved: string | undefined
   #isChanged = false
+  #hasNew = false
+  #isFailing = false
   /** `/dev/null` and similar devices: no position is stored. */
   #isKept = true
 
-  /** `keepMs`: files that were not read for this time are removed. */
-  constructor(host: Host, path: string, keepMs: number) {
+  /** `keepMs`: files that were not seen for this time are removed. */
+  constructor(host: Host, path: string, keepMs: number, isOwn: (path: string) => boolean) {
     this.#host = host
     this.#path = path
+    this.#details = new ReservedFile(host.disk, `${path}.files`)
     this.#keepMs = keepMs
+    this.#isOwn = isOwn
   }
   async load(): Promise<void> {
-    const { disk, logger } = this.#host
+    const { disk } = this.#host
     const facts = await disk.facts(this.#path)
     if (facts?.kind === 'directory') throw new Error(`sincedb_path ${this.#path} is a folder; name a file`)
     this.#isKept = facts?.kind !== 'other' && !/^nul$/i.test(this.#path)
     if (facts?.kind !== 'file') return
-    for (const line of (await disk.readFile(this.#path)).toString().split(/\r?\n/)) {
-      if (line.trim() === '') continue
-      const [, inode, major, minor, position, seconds = '0', fraction = '0', path = ''] =
-        /^(\S+) (\d+) (\d+) (\d+)(?: (\d+)(?:\.(\d+))?(?: (.*))?)?$/.exec(line.trim()) ?? []
-      if (inode === undefined) logger.warn('skipping an invalid line of the sincedb', { file: this.#path, line: line.slice(0, 200) })
-      else
-        this.#known.set(`${inode} ${major} ${minor}`, {
-          path,
-          position: Number(position),
-          generation: fraction,
-          changedMs: Number(seconds) * 1000 || this.#host.clock.now(),
-        })
+    const text = String(await disk.readFile(this.#path))
+    if (text !== '') this.#saved = checksum(text)
+    for (const position of (await this.#readDetails()) ?? text.split(/\r?\n/).flatMap((line) => this.#positionIn(line) ?? []))
+      if (this.#isOwn(position.path)) this.#own.add(position)
+      else this.#others.set(position.id, position)
+  }
+  async #readDetails(): Promise<readonly Position[] | undefined> {
+    try {
+      const text = await this.#details.read()
+      const details = text === undefined ? undefined : (JSON.parse(text) as Details)
+      if (details && details.version !== version) throw new Error(`it has version ${details.version}, and this program reads ${version}`)
+      return details?.sincedb.includes(this.#saved ?? '') ? details.files : undefined
+    } catch (error) {
+      const facts = { file: `${this.#path}.files`, because: (error as Error).message }
+      this.#host.logger.warn('the checksums of the log files cannot be read; continuing with the sincedb alone', facts)
+      return undefined
     }
   }
-  get(id: string): FilePosition | undefined {
-    return this.#known.get(keyOf(id))
+  #positionIn(line: string): Position | undefined {
+    if (line.trim() === '') return undefined
+    const [, inode, major, minor, offset, seconds = '0', generation = '0', path = ''] =
+      /^(\S+) (\d+) (\d+) (\d+)(?: (\d+)(?:\.(\d+))?(?: (.*))?)?$/.exec(line.trim()) ?? []
+    if (inode === undefined) {
+      this.#host.logger.warn('skipping an invalid line of the sincedb', { file: this.#path, line: line.slice(0, 200) })
+      return undefined
+    }
+    const id = `${deviceOf(BigInt(major), BigInt(minor))}:${inode}`
+    const since = Number(seconds) * 1000 || this.#host.clock.now()
+    return { path, id, since, generation, offset: Number(offset), headSize: 0, head: '', tail: '' }
   }
-  begin(id: string, path: string, position: number): FilePosition {
+
+  claim(): FileState[] {
+    return [...this.#own]
+  }
+  inherit(id: string): FileState | undefined {
+    const position = this.#others.get(id)
+    this.#others.delete(id)
+    if (position) this.#own.add(position)
+    return position
+  }
+  begin(id: string, path: string): FileState {
     const generation = String(this.#host.random.below(1_000_000_000)).padStart(9, '0')
-    const known = { path, position, generation, changedMs: this.#host.clock.now() }
-    this.#known.set(keyOf(id), known)
+    const position = { path, id, since: this.#host.clock.now(), generation, offset: 0, headSize: 0, head: '', tail: '' }
+    this.#own.add(position)
+    this.changed(true)
+    return position
+  }
+  forget(state: FileState): void {
+    this.#own.delete(state as Position)
+    this.changed()
+  }
+  changed(isNew = false): void {
     this.#isChanged = true
-    return known
+    this.#hasNew ||= isNew
   }
-  advance(known: FilePosition, position: number): void {
-    known.position = position
-    known.changedMs = this.#host.clock.now()
-    this.#isChanged = true
+  /** Whether there are files that the last save did not contain. */
+  get hasNew(): boolean {
+    return this.#hasNew
   }
-  forget(id: string): void {
-    this.#isChanged = this.#known.delete(keyOf(id)) || this.#isChanged
+  /** The name of a content in the ids of its events. */
+  nameOf(state: FileState): string {
+    return `${inodeOf(originOf(state))}.${(state as Position).generation}`
   }
+
   async save(): Promise<void> {
     if (!this.#isChanged || !this.#isKept) return
-    this.#isChanged = false
-    const since = this.#host.clock.now() - this.#keepMs
-    let text = ''
-    for (const [key, { position, changedMs, generation, path }] of this.#known)
-      if (changedMs < since) this.#known.delete(key)
-      else text += `${key} ${position} ${Math.floor(changedMs / 1000)}.${generation} ${path}\n`
+    this.#isChanged = this.#hasNew = false
+    const { disk, clock, logger } = this.#host
+    for (const [id, { seenMs, since }] of this.#others) if ((seenMs ?? since) < clock.now() - this.#keepMs) this.#others.delete(id)
+    const files = [...this.#others.values(), ...this.#own]
+    const text = files.map((position) => (isDetached(position) ? '' : lineOf(position))).join('')
+    const writeSincedb = async (): Promise<void> => {
+      if (checksum(text) !== this.#saved) await disk.replaceFile(this.#path, text)
+      this.#saved = checksum(text)
+    }
+    const details: Details = { version, sincedb: [this.#saved ?? checksum(text), checksum(text)], files }
+    const detailsText = `${JSON.stringify(details)}\n`
     try {
-      await this.#host.disk.makeDirectory(dirname(this.#path))
-      await this.#host.disk.replaceFile(this.#path, text, { durable: false })
+      if (this.#saved === undefined) await disk.makeDirectory(dirname(this.#path)).then(writeSincedb)
+      await this.#details.write(detailsText)
+      this.#isFailing = false
+      // On a full disk the details have the positions, and the sincedb follows later.
+      await writeSincedb().catch(() => (this.#isChanged = true))
     } catch (error) {
       this.#isChanged = true
-      this.#host.logger.error('positions in files cannot be saved; a restart would read lines again', {
-        file: this.#path,
-        because: (error as Error).message,
-      })
+      const facts = { file: this.#path, because: (error as Error).message }
+      if (!this.#isFailing) logger.error('positions in files cannot be saved; a restart would read lines again', facts)
+      this.#isFailing = true
     }
   }
 }
 
-/** The host's id has the form `device:inode`. On Linux, the sincedb has the device as two numbers. */
-function keyOf(id: string): string {
-  const [device, inode = device] = id.split(':')
-  const number = Number(device) || 0
-  const low = number % 2 ** 32
-  const high = Math.floor(number / 2 ** 32)
-  const major = ((low >>> 8) & 0xfff) | (high & ~0xfff)
-  const minor = (low & 0xff) | ((low >>> 12) & 0xfff00)
-  return `${inode} ${major} ${minor}`
+/** The host's id has the form `device:inode`. The sincedb has the device as the two numbers of Linux. */
+function lineOf({ id, offset, seenMs, since, generation, path }: Position): string {
+  const device = BigInt(/^(\d+):/.exec(id)?.[1] ?? 0)
+  const major = ((device >> 8n) & 0xfffn) | ((device >> 32n) & 0xffff_f000n)
+  const minor = (device & 0xffn) | ((device >> 12n) & 0xffff_ff00n)
+  return `${inodeOf(id)} ${major} ${minor} ${offset} ${Math.floor((seenMs ?? since) / 1000)}.${generation} ${path}\n`
 }
+const deviceOf = (major: bigint, minor: bigint): bigint =>
+  ((major & 0xfffn) << 8n) | ((major & 0xffff_f000n) << 32n) | (minor & 0xffn) | ((minor & 0xffff_ff00n) << 12n)

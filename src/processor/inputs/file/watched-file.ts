@@ -1,9 +1,10 @@
 /** Reads one file line by line. Its position advances when the events of its lines are delivered. */
-import type { DiskFile, Host } from '../../../host/host.ts'
+import type { Host } from '../../../host/host.ts'
+import type { FollowedFile } from '../../../tailing/followed-file.ts'
 import type { Codec } from '../../codecs/codec-interface.ts'
 import type { Event, Fields } from '../../event/event.ts'
 import type { Deliver } from '../../deliver.ts'
-import type { FilePosition, FilePositions } from './positions.ts'
+import type { FilePositions } from './positions.ts'
 
 export interface Reading {
   readonly host: Host
@@ -21,15 +22,9 @@ export interface Reading {
 const lineBytesMax = 100 * 1024 * 1024
 
 export class WatchedFile {
-  path: string
-  readonly id: string
-  readonly known: FilePosition
+  readonly #file: FollowedFile
   readonly #reading: Reading
   #codec: Codec
-  readonly #source: (path: string) => Promise<DiskFile>
-  #file: DiskFile | undefined
-  /** The offset of the next byte to read. */
-  #at: number
   /** The bytes of the incomplete line, and their number. */
   #rest: Buffer[] = []
   #restSize = 0
@@ -37,43 +32,16 @@ export class WatchedFile {
   #starts: number[] = []
   changedMs: number
 
-  constructor(
-    reading: Reading,
-    path: string,
-    id: string,
-    known: FilePosition,
-    source = (at: string) => reading.host.disk.open(at, 'read'),
-  ) {
+  constructor(reading: Reading, file: FollowedFile) {
     this.#reading = reading
-    this.path = path
-    this.id = id
-    this.known = known
+    this.#file = file
     this.#codec = reading.codec.fork()
-    this.#source = source
-    this.#at = known.position
     this.changedMs = reading.host.clock.now()
   }
-  get isOpen(): boolean {
-    return this.#file !== undefined
-  }
-  async size(): Promise<number> {
-    this.#file ??= await this.#source(this.path)
-    return this.#file.size()
-  }
-  /** The file was truncated. Read it from the beginning. */
-  restart(): void {
-    this.#at = 0
-    this.#rest = []
-    this.#restSize = 0
-    this.#starts = []
-    Object.assign(this.known, this.#reading.positions.begin(this.id, this.path, 0))
-  }
-
   /** Bytes that were read but not delivered are read again. */
-  async rewind(): Promise<void> {
-    await this.close()
+  rewind(): void {
+    this.#file.rewind()
     this.#codec = this.#reading.codec.fork()
-    this.#at = this.known.position
     this.#rest = []
     this.#restSize = 0
     this.#starts = []
@@ -82,11 +50,10 @@ export class WatchedFile {
   /** Reads up to this number of chunks. Returns whether there may be more. */
   async read(chunksMax: number): Promise<boolean> {
     const { host, chunkSize, isStopped } = this.#reading
-    this.#file ??= await this.#source(this.path)
     for (let chunks = 0; chunks < chunksMax && !isStopped(); chunks++) {
       // The incomplete line refers to the chunk, so the buffer can only be reused without one. Events have copies.
       const chunk = Buffer.allocUnsafe(chunkSize)
-      const size = await this.#file.read(chunk, this.#at)
+      const size = await this.#file.read(chunk)
       if (size === 0) return false
       this.changedMs = host.clock.now()
       await this.#take(chunk.subarray(0, size))
@@ -97,7 +64,7 @@ export class WatchedFile {
   async #take(chunk: Buffer): Promise<void> {
     const { delimiter } = this.#reading
     const events: Event[] = []
-    let lineStart = this.#at - this.#restSize
+    let lineStart = this.#file.position - chunk.length - this.#restSize
     let from = 0
     // A delimiter of several bytes may be split between two chunks.
     let bytes = chunk
@@ -118,7 +85,6 @@ export class WatchedFile {
       this.#rest.push(bytes.subarray(from))
       this.#restSize += bytes.length - from
     }
-    this.#at += chunk.length
     if (this.#restSize > lineBytesMax) {
       this.#line(Buffer.concat(this.#rest), lineStart, events)
       this.#rest = []
@@ -138,38 +104,37 @@ export class WatchedFile {
     this.#starts = this.#codec.waiting ? this.#starts.slice(-this.#codec.waiting) : []
   }
   #add(fields: Fields, start: number, index: number, events: Event[]): void {
-    const event = this.#reading.make(this.path, fields)
-    event.id = `${this.#reading.hostName}-${this.id.replace(/^.*:/, '')}.${this.known.generation}-${start}${index === 0 ? '' : `-${index}`}`
+    const event = this.#reading.make(this.#file.state.path, fields)
+    event.id = `${this.#reading.hostName}-${this.#reading.positions.nameOf(this.#file.state)}-${start}${index === 0 ? '' : `-${index}`}`
     events.push(event)
   }
   /** The end of the delivered lines. Incomplete lines and those that the codec holds are read again after a restart. */
   get #delivered(): number {
-    return this.#starts[0] ?? this.#at - this.#restSize
+    return this.#starts[0] ?? this.#file.position - this.#restSize
   }
   async #deliver(events: readonly Event[]): Promise<void> {
     const { deliver, positions } = this.#reading
+    const delivered = this.#delivered
+    if (events.length === 0 && delivered === this.#file.state.offset) return
+    const tail = await this.#file.tailAt(delivered)
+    if (positions.hasNew) await positions.save()
     if (events.length > 0) await deliver(events)
-    if (this.#delivered !== this.known.position) positions.advance(this.known, this.#delivered)
+    this.#file.accept(delivered, tail)
   }
 
   /** Turns the lines that the codec holds into an event; with `isEnd` also the last line, which has no delimiter. */
   async flush({ isEnd }: { isEnd: boolean }): Promise<void> {
     const events: Event[] = []
     if (isEnd && this.#restSize > 0) {
-      this.#line(Buffer.concat(this.#rest), this.#at - this.#restSize, events)
+      this.#line(Buffer.concat(this.#rest), this.#file.position - this.#restSize, events)
       this.#rest = []
       this.#restSize = 0
     }
-    const start = this.#starts[0] ?? this.#at
+    const start = this.#starts[0] ?? this.#file.position
     let made = 0
     this.#codec.flush((fields) => this.#add(fields, start, made++, events))
     this.#starts = []
     await this.#deliver(events)
-  }
-  async close(): Promise<void> {
-    const file = this.#file
-    this.#file = undefined
-    await file?.close()
   }
 }
 const newline = Buffer.from('\n')
