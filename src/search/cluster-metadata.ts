@@ -34,9 +34,9 @@ interface Server {
   /** Without a disk and a folder, everything stays in memory. */
   readonly parts: { readonly disk?: Disk; readonly folder?: string }
   readonly templates: Templates
-  readonly dataStreams: { readonly byName: Map<string, DataStream> }
+  readonly dataStreams: { readonly byName: Map<string, DataStream>; matchIndices(): void }
   readonly pipelines: Map<string, Readonly<Record<string, unknown>>>
-  readonly clusterSettings: { readonly persistent: FlatSettings }
+  readonly clusterSettings: { persistent: FlatSettings; transient: FlatSettings }
   clusterUuid: string
   id: string
 }
@@ -46,42 +46,62 @@ export class ClusterMetadata {
   readonly policies = new Map<string, StoredPolicy>()
   readonly #server: Server
   #isChanged = false
-  #saving: Promise<void> = Promise.resolve()
+  /** The state that a start would find. */
+  #saved: { text: string; transient: FlatSettings } | undefined
+  #hasFile = true
 
   constructor(server: Server) {
     this.#server = server
   }
 
-  /** Must be called after every change. The response to the request then waits until the file is written. */
+  /** Must be called after every change. The next commit then writes the file. */
   changed(): void {
     this.#isChanged = true
   }
 
-  /** Resolves when all changes so far are on disk. */
-  async saved(): Promise<void> {
-    const { disk, folder } = this.#server.parts
-    if (!this.#isChanged || disk === undefined || folder === undefined) return this.#saving
+  /** The content of the file, if it has to be written. `hasData`: indices are written, which must not exist without the cluster's id. */
+  unsaved(hasData: boolean): { name: string; text: string; saved(): void } | undefined {
+    const isMissing = hasData && !this.#hasFile
+    if (!this.#isChanged && !isMissing) return undefined
     this.#isChanged = false
-    const text = writeJson(this.#stored())
-    const write = async (): Promise<void> => {
-      try {
-        await disk.replaceFile(join(folder, fileName), text, { durable: true })
-      } catch (error) {
-        this.#isChanged = true
-        throw error
-      }
+    const now = this.#now()
+    // Transient settings are changed without the disk, because they can lift a watermark.
+    if (now.text === this.#saved?.text && !isMissing) return void (this.#saved = now)
+    const saved = (): void => {
+      this.#saved = now
+      this.#hasFile = true
     }
-    this.#saving = this.#saving.then(write, write)
-    return this.#saving
+    return { name: fileName, text: now.text, saved }
+  }
+  /** Returns to the state that was saved last. Call it after the indices have returned to theirs. */
+  takeBack(): void {
+    if (this.#saved) {
+      this.#take(parseJson(this.#saved.text) as Stored)
+      this.#server.clusterSettings.transient = { ...this.#saved.transient }
+    }
+    this.loaded()
   }
 
-  /** Reads the file of an earlier run. */
+  /** Reads the file of an earlier run, or writes the first one. */
   async load(): Promise<void> {
     const { disk, folder } = this.#server.parts
     if (disk === undefined || folder === undefined) return
     const path = join(folder, fileName)
-    if ((await disk.facts(path)) === undefined) return
-    const stored = parsed(path, (await disk.readFile(path)).toString())
+    if (await disk.facts(path)) return this.#take(parsed(path, (await disk.readFile(path)).toString()))
+    // Shippers compare the cluster's id, so it stays from the first answer on. A full disk must not prevent the start.
+    await disk.replaceFile(path, this.#now().text, { durable: true }).catch(() => (this.#hasFile = false))
+  }
+  /** The indices have been read. */
+  loaded(): void {
+    this.#server.dataStreams.matchIndices()
+    this.#isChanged = false
+    this.#saved = this.#now()
+  }
+
+  #now(): { text: string; transient: FlatSettings } {
+    return { text: writeJson(this.#stored()), transient: { ...this.#server.clusterSettings.transient } }
+  }
+  #take(stored: Stored): void {
     const { templates, dataStreams, pipelines, clusterSettings } = this.#server
     fill(templates.components, stored.components)
     fill(templates.composable, stored.composable)
@@ -89,7 +109,7 @@ export class ClusterMetadata {
     fill(dataStreams.byName, stored.dataStreams)
     fill(pipelines, stored.pipelines)
     fill(this.policies, stored.policies)
-    Object.assign(clusterSettings.persistent, stored.settings)
+    clusterSettings.persistent = stored.settings
     this.#server.clusterUuid = stored.clusterUuid
     this.#server.id = stored.nodeId
   }
@@ -124,5 +144,6 @@ function parsed(path: string, text: string): Stored {
 }
 
 function fill<T>(into: Map<string, T>, entries: readonly [string, T][]): void {
+  into.clear()
   for (const [name, value] of entries) into.set(name, value)
 }

@@ -92,6 +92,27 @@ export class DataStreams {
     this.#server.metadata.changed()
   }
 
+  /** Each index names its data stream. That counts where `cluster.json` differs, which a deletion on a full disk cannot write. */
+  matchIndices(): void {
+    const known = new Map(this.byName)
+    const members = [...this.#server.indices.byName.values()].flatMap(({ name, dataStream }) => {
+      if (dataStream === undefined) return []
+      const [, number, suffix] = /^(\d*)(.*)$/.exec(name.slice(`.ds-${dataStream}-`.length))!
+      return { name, dataStream, generation: Number(number), isRecovered: suffix !== '' }
+    })
+    members.sort((a, b) => a.generation - b.generation || Number(b.isRecovered) - Number(a.isRecovered))
+    this.byName.clear()
+    for (const { name, dataStream, generation } of members) {
+      const stream = this.byName.get(dataStream) ?? { ...known.get(dataStream), indices: [] }
+      this.byName.set(dataStream, {
+        name: dataStream,
+        generation: Math.max(generation, stream.generation ?? 0),
+        indices: [...stream.indices, name],
+        isHidden: stream.isHidden ?? false,
+      })
+    }
+  }
+
   get(name: string): DataStream {
     const stream = this.byName.get(name)
     if (stream === undefined) throw notFound(`data stream matching [${name}] not found`)

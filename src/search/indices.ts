@@ -4,10 +4,12 @@ import { illegalArgument, indexNotFound, SearchError } from './api/errors.ts'
 import type { ApiRequest } from './api/request.ts'
 import { Analyzers } from './analysis/analyzers.ts'
 import { StandardTokenizer } from './analysis/standard-tokenizer.ts'
+import { Commits } from './commits.ts'
+import { DiskSpace } from './disk-space.ts'
 import { parseDateMath } from './dates/date-math.ts'
 import { DateFormats } from './dates/date-format.ts'
 import { TermNumbers } from './engine/term-numbers.ts'
-import { IndexFiles, type IndexFilesParts } from './index-files.ts'
+import { IndexFiles, type IndexFilesParts, type Metadata } from './index-files.ts'
 import { flatSettings } from './index-settings.ts'
 import { isPattern, listOf, matches, wildcard } from './names.ts'
 import { Index, type Alias, type IndexTools } from './searchable-index.ts'
@@ -57,6 +59,8 @@ interface Server {
   /** Without a disk and a folder, everything stays in memory. */
   readonly parts: Partial<IndexFilesParts> & Pick<IndexFilesParts, 'logger'> & Pick<IndexTools, 'watchdog'>
   newUuid(): string
+  clusterSetting(name: string): string | undefined
+  readonly metadata: Metadata
   readonly dataStreams: {
     /** The template that defines a data stream of this name, if there is one. */
     templateOf(name: string): string | undefined
@@ -70,6 +74,8 @@ export class Indices {
   readonly byName = new Map<string, Index>()
   readonly #server: Server
   readonly #files: IndexFiles | undefined
+  /** Every change goes through it. */
+  readonly commits: Commits
   readonly tools: IndexTools
   /** The defaults for requests without an index name. */
   readonly analyzers: Analyzers
@@ -78,15 +84,19 @@ export class Indices {
 
   constructor(server: Server) {
     this.#server = server
+    const { disk, folder, logger } = server.parts
+    const parts = disk && folder !== undefined ? { disk, folder, logger } : undefined
+    const space = parts && new DiskSpace({ ...parts, setting: (name) => server.clusterSetting(name) })
     this.tools = {
       tokenizer: new StandardTokenizer(),
       formats: new DateFormats(new TimeZones()),
       now: () => server.clock.now(),
       termNumbers: new TermNumbers(),
       watchdog: server.parts.watchdog,
+      diskFailure: () => space?.failure,
     }
-    const { disk, folder, logger } = server.parts
-    if (disk && folder !== undefined) this.#files = new IndexFiles({ disk, folder, logger })
+    this.#files = parts && new IndexFiles(parts, { byName: this.byName, tools: this.tools, metadata: () => server.metadata })
+    this.commits = new Commits(space && { files: this.#files!, space })
     this.analyzers = new Analyzers({}, this.tools.tokenizer, this.tools.watchdog)
   }
 
@@ -143,13 +153,14 @@ export class Indices {
     this.byName.delete(index.name)
     this.#files?.remove(index)
   }
-  /** Loads the files of an earlier run. */
+  /** Loads the files of an earlier run, `cluster.json` among them. */
   async load(): Promise<void> {
-    for (const index of (await this.#files?.load(this.tools)) ?? []) this.byName.set(index.name, index)
+    await this.#files?.load()
+    await this.commits.admit(0)
   }
-  /** Resolves when all writes so far are on disk. `hasNewFacts`: settings and aliases may have changed, too. */
+  /** Resolves when all writes so far are in their final files. `hasNewFacts`: settings and aliases may have changed, too. */
   async saved(hasNewFacts: boolean): Promise<void> {
-    await this.#files?.save([...this.byName.values()], hasNewFacts)
+    await this.commits.flush(hasNewFacts)
   }
   /** The index for a new document. It is created if it does not exist. */
   forWriting(given: string): Index {

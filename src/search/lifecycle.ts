@@ -3,7 +3,6 @@
  *
  * Other phases and actions are ignored. They move data between machines or shrink it, which is pointless on one server.
  */
-import type { Index } from './searchable-index.ts'
 import type { SearchNode } from './node.ts'
 import { hasReached, rolloverOf, successorOf } from './rollover.ts'
 import { millisecondsOf } from './units.ts'
@@ -15,34 +14,36 @@ interface Phase {
 type Phases = Readonly<Record<string, Phase | undefined>>
 
 /** Checks all indices once. Elasticsearch does it every ten minutes. */
-export function applyPolicies(node: SearchNode): void {
-  // Indices that a rollover creates are checked in the next round.
-  const indices = [...node.indices.byName.values()]
-  for (const index of indices) {
-    const name = index.settings['index.lifecycle.name']
-    const policy = typeof name === 'string' ? node.metadata.policies.get(name) : undefined
-    if (policy === undefined) continue
+export async function applyPolicies(node: SearchNode): Promise<void> {
+  const apply = async (name: string): Promise<void> => {
     try {
-      applyPolicy(node, index, (policy.policy['phases'] ?? {}) as Phases)
+      // One change for each index: a rollover that finds no room must not prevent a deletion. Other changes may come first.
+      if (dueStep(node, name)) await node.indices.commits.change(() => dueStep(node, name)?.())
     } catch (error) {
-      node.parts.logger.warn('lifecycle policy not applied', { index: index.name, policy: name, reason: (error as Error).message })
+      const policy = node.index(name)?.setting('lifecycle.name')
+      node.parts.logger.warn('lifecycle policy not applied', { index: name, policy, reason: (error as Error).message })
     }
   }
+  // Indices that a rollover creates are checked in the next round.
+  await Promise.all([...node.indices.byName.keys()].map(apply))
 }
 
-function applyPolicy(node: SearchNode, index: Index, phases: Phases): void {
+function dueStep(node: SearchNode, name: string): (() => void) | undefined {
+  const index = node.index(name)
+  const policy = node.metadata.policies.get(index?.setting('lifecycle.name') ?? '')
+  if (index === undefined || policy === undefined) return undefined
+  const phases = (policy.policy['phases'] ?? {}) as Phases
   const now = node.clock.now()
   const conditions = phases['hot']?.actions?.['rollover']
   const successor = successorOf(node, index)
   if (conditions !== undefined && successor === undefined) {
-    const isDue = Object.entries(conditions).some(([name, value]) => hasReached(index, name, value, now))
+    const isDue = Object.entries(conditions).some(([condition, value]) => hasReached(index, condition, value, now))
     const target = index.dataStream ?? index.settings['index.lifecycle.rollover_alias']
-    if (isDue && typeof target === 'string') rolloverOf(node, target).perform()
-    return
+    return isDue && typeof target === 'string' ? () => rolloverOf(node, target).perform() : undefined
   }
   const last = phases['delete']
-  if (last?.actions?.['delete'] === undefined) return
+  if (last?.actions?.['delete'] === undefined) return undefined
   // The age counts from the rollover.
   const since = conditions === undefined ? index.createdMs : successor!.createdMs
-  if (now - since >= millisecondsOf(last.min_age ?? '0ms', 'min_age')) node.indices.remove(index)
+  return now - since >= millisecondsOf(last.min_age ?? '0ms', 'min_age') ? () => node.indices.remove(index) : undefined
 }

@@ -72,12 +72,15 @@ export class SearchNode {
 
   /** Loads the files of an earlier run in the folder. */
   async load(): Promise<void> {
-    await this.metadata.load()
     await this.indices.load()
   }
   async stop(): Promise<void> {
     await this.indices.saved(true)
-    await this.metadata.saved()
+  }
+  /** Notices free space, syncs indices with `translog.durability: async`, and removes empty slices. Call it every few seconds. */
+  async maintain(): Promise<void> {
+    await this.indices.commits.admit(0)
+    await this.indices.saved(false)
   }
   /** 22 characters, in the form of Elasticsearch's ids. */
   newUuid(): string {

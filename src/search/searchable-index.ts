@@ -2,6 +2,7 @@
 import type { Watchdog } from '../host/host.ts'
 import { Analyzers, type AnalysisSettings } from './analysis/analyzers.ts'
 import type { StandardTokenizer } from './analysis/standard-tokenizer.ts'
+import { SearchError } from './api/errors.ts'
 import type { DateFormats } from './dates/date-format.ts'
 import { Documents } from './engine/documents.ts'
 import type { IndexStorage } from './engine/storage.ts'
@@ -25,6 +26,8 @@ export interface IndexTools {
   readonly now: () => number
   readonly termNumbers: TermNumbers
   readonly watchdog: Watchdog
+  /** Why the disk takes no documents. */
+  diskFailure(): Error | undefined
 }
 
 const refreshMsDefault = 1000
@@ -50,6 +53,8 @@ export class Index {
   savedGeneration = -1
   /** The name of the data stream that this index belongs to. */
   dataStream: string | undefined
+  /** Why the documents could not be read. The index has none then. */
+  unreadable: Error | undefined
   #isRestoring = false
 
   constructor(parts: {
@@ -106,6 +111,15 @@ export class Index {
     }
   }
 
+  /** Why the index takes no documents at present. */
+  get writeFailure(): Error | undefined {
+    return this.tools.diskFailure() ?? this.documents.files?.failure
+  }
+  checkReadable(): void {
+    if (!this.unreadable) return
+    const reason = `index [${this.name}] cannot be read: ${this.unreadable.message}. Remove the cause, or delete the index`
+    throw new SearchError(503, 'no_shard_available_action_exception', reason, { index_uuid: this.uuid, index: this.name })
+  }
   get isDurable(): boolean {
     return this.setting('translog.durability')?.toLowerCase() !== 'async'
   }

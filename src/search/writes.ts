@@ -1,6 +1,7 @@
 /** Writes and reads single documents, for the document routes and `_bulk`. */
 import { illegalArgument, indexNotFound, invalidRequest, SearchError } from './api/errors.ts'
 import { jsonError } from './api/body.ts'
+import { diskRefusal, floodText } from './disk-space.ts'
 import type { StoredDocument, WriteConditions, Written } from './engine/documents.ts'
 import { bytesOfText, textOfBytes, type SourceBytes } from './engine/source-bytes.ts'
 import type { ParsedDocument } from './mapping/parsed-document.ts'
@@ -35,6 +36,9 @@ export function writeIndex(node: SearchNode, name: string, options: WriteOptions
   if (options.pipeline !== undefined && options.pipeline !== '_none' && !node.pipelines.has(options.pipeline))
     throw illegalArgument(`pipeline with id [${options.pipeline}] does not exist`)
   checkAutoCreation(node, name)
+  // Before the index is created.
+  const failure = node.indices.tools.diskFailure()
+  if (failure) throw diskRefusal(failure, node.indices.dated(name))
   const index = node.indices.forWriting(name)
   if (index.isClosed) throw new SearchError(400, 'index_closed_exception', 'closed', { index_uuid: index.uuid, index: index.name })
   checkBlock(index, 'write')
@@ -49,12 +53,16 @@ const blocksOf = {
 } as const
 const blockTexts = {
   read_only: 'FORBIDDEN/5/index read-only (api)',
-  read_only_allow_delete: 'TOO_MANY_REQUESTS/12/index has read-only-allow-delete block',
+  read_only_allow_delete: floodText,
   write: 'FORBIDDEN/8/index write (api)',
   read: 'FORBIDDEN/7/index read (api)',
   metadata: 'FORBIDDEN/9/index metadata (api)',
 }
 export function checkBlock(index: Index, kind: keyof typeof blocksOf): void {
+  if (kind === 'write') {
+    index.checkReadable()
+    if (index.writeFailure) throw diskRefusal(index.writeFailure, index.name)
+  }
   const block = blocksOf[kind].find((name) => index.setting(`blocks.${name}`) === 'true')
   if (block === undefined) return
   // Shippers send a document again after 429, and drop it after 403.
@@ -136,6 +144,7 @@ const hasOneTime = ({ fields }: ParsedDocument): boolean => fields.filter(({ pat
 
 /** `isRefreshedOnly`: returns only what searches see. */
 export function readDocument(index: Index, id: string, isRefreshedOnly = false): StoredDocument | undefined {
+  index.checkReadable()
   const found = isRefreshedOnly ? index.documents.searchable(id) : index.documents.get(id)
   index.counts.gets++
   if (found) index.counts.found++

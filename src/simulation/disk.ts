@@ -86,6 +86,10 @@ export class SimulatedDisk implements Disk {
   powerCutAt = Infinity
   /** Returns the error code (`ENOSPC`, `EIO`, `EROFS`) with which the operation fails, or undefined. */
   failure: (operation: Operation) => string | undefined = () => undefined
+  /** The size of the disk. A write that would make the files larger fails with `ENOSPC`, after the part that fits. */
+  capacity = Infinity
+  /** Without one journal, the sync of a directory covers only its own names, which is all that POSIX promises. */
+  hasOneJournal = true
   /** The current time for modification times, ms. */
   now: () => number = () => 0
   #names = new Map<string, Inode | 'directory'>([['/', 'directory']])
@@ -135,15 +139,22 @@ export class SimulatedDisk implements Disk {
     const random = seededRandom(seed)
     const names = new Map(this.#durableNames)
     // A journal keeps the order of names, so only a prefix of the unsynced changes can survive.
-    const kept = keep === 'synced' ? 0 : random.below(this.#namings.length + 1)
-    for (const { changes } of this.#namings.slice(0, kept)) applyTo(names, changes)
+    for (const namings of keep === 'synced' ? [] : this.#journals())
+      for (const { changes } of namings.slice(0, random.below(namings.length + 1))) applyTo(names, changes)
     for (const path of names.keys()) if (path !== '/' && !hasParents(path, names)) names.delete(path)
     return this.#copyOf(names, (inode) => (keep === 'synced' ? Buffer.from(inode.durable) : tornContent(inode, random)))
+  }
+  #journals(): Naming[][] {
+    if (this.hasOneJournal) return [this.#namings]
+    const directories = new Set(this.#namings.map(({ directories }) => directories[0]))
+    return [...directories].map((directory) => this.#namings.filter(({ directories }) => directories[0] === directory))
   }
   #copyOf(names: ReadonlyMap<string, Inode | 'directory'>, contentOf: (inode: Inode) => Buffer): SimulatedDisk {
     const copy = new SimulatedDisk()
     copy.now = this.now
     copy.#nextId = this.#nextId
+    copy.capacity = this.capacity
+    copy.hasOneJournal = this.hasOneJournal
     for (const [path, entry] of names) {
       const twin = entry === 'directory' ? entry : new Inode(entry.id, contentOf(entry))
       if (twin !== 'directory' && entry !== 'directory') twin.modifiedMs = entry.modifiedMs
@@ -266,15 +277,24 @@ export class SimulatedDisk implements Disk {
   async syncDirectory(given: string): Promise<void> {
     const directory = normal(given)
     this.#step({ kind: 'syncDirectory', path: directory }, true)
-    const last = this.#namings.findLastIndex(({ directories }) => directories.includes(directory))
-    // There is one journal, so earlier changes of names become durable, too.
-    for (const { changes } of this.#namings.splice(0, last + 1)) applyTo(this.#durableNames, changes)
+    const isOwn = ({ directories }: Naming): boolean => directories.includes(directory)
+    const last = this.#namings.findLastIndex(isOwn)
+    // With one journal, earlier changes of names become durable, too.
+    const isCovered = (naming: Naming, index: number): boolean => (this.hasOneJournal ? index <= last : isOwn(naming))
+    for (const { changes } of this.#namings.filter(isCovered)) applyTo(this.#durableNames, changes)
+    this.#namings = this.#namings.filter((naming, index) => !isCovered(naming, index))
   }
   async setModified(given: string, ms: number): Promise<void> {
     this.#file(normal(given)).modifiedMs = ms
   }
   async space(): Promise<{ total: number; usable: number }> {
-    return { total: 2 ** 40, usable: 2 ** 39 }
+    return this.capacity === Infinity ? { total: 2 ** 40, usable: 2 ** 39 } : { total: this.capacity, usable: this.freeBytes }
+  }
+  get usedBytes(): number {
+    return [...this.#names.values()].reduce((sum, entry) => sum + (entry === 'directory' ? 0 : entry.size), 0)
+  }
+  get freeBytes(): number {
+    return this.capacity === Infinity ? Infinity : Math.max(0, this.capacity - this.usedBytes)
   }
   async lock(given: string): Promise<Lock> {
     const path = normal(given)
@@ -327,7 +347,10 @@ export class SimulatedFile implements DiskFile {
       if (this.#isOpen && !wasOff) this.#change({ kind: 'write', position, bytes: bytes.subarray(0, Math.floor(bytes.length / 2)) })
       throw error
     }
-    this.#change({ kind: 'write', position, bytes })
+    const fitting = Math.max(0, this.#inode.size + this.#disk.freeBytes - position)
+    if (bytes.length <= fitting) return this.#change({ kind: 'write', position, bytes })
+    if (fitting > 0) this.#change({ kind: 'write', position, bytes: bytes.subarray(0, fitting) })
+    throw Object.assign(new Error(`ENOSPC: write '${this.path}'`), { code: 'ENOSPC' })
   }
   async write(pieces: readonly Uint8Array[], position: number): Promise<void> {
     this.writeSync(pieces, position)

@@ -86,6 +86,11 @@ test('the first document creates a data stream, and writes go to its last index'
   expect(server.node.indices.byName.size).toBe(0)
 })
 
+test('a data stream takes a document without an id', async () => {
+  await server.call('PUT', '/_index_template/single', { index_patterns: ['single'], data_stream: {} })
+  expect((await server.call('POST', '/single/_doc', { '@timestamp': 1 })).body).toMatchObject({ _index: '.ds-single-000001' })
+})
+
 test('a policy rolls a data stream over, and deletes an index when its age since then is reached', async () => {
   const phases = { hot: { actions: { rollover: { max_age: '1d' } } }, delete: { min_age: '7d', actions: { delete: {} } } }
   await put('/_ilm/policy/week', { policy: { phases } })

@@ -10,6 +10,8 @@ import { nodeWatchdog } from '../../host/node-watchdog.ts'
 
 /** The interval of checks for old indices, as in Elasticsearch. */
 const policiesMs = 600_000
+/** The default of Elasticsearch's `index.translog.sync_interval`. */
+const maintenanceMs = 5_000
 
 /** The options of the thread. */
 export interface SearchServerSettings {
@@ -38,9 +40,9 @@ async function main(): Promise<void> {
   const at = { host: settings.host, port: settings.port, bodyBytesMax, largeBodiesBytesMax: bodyBytesMax }
   const http = await nodeHttpListener().listen(at, (call) => api.answer(call))
   node.address = `${http.host.includes(':') ? `[${http.host}]` : http.host}:${http.port}`
-  const policies = setInterval(() => applyPolicies(node), policiesMs)
+  const timers = [setInterval(() => void applyPolicies(node), policiesMs), setInterval(() => void node.maintain(), maintenanceMs)]
   parentPort!.once('message', () => {
-    clearInterval(policies)
+    for (const timer of timers) clearInterval(timer)
     const stopped = http.close().then(() => node.stop())
     void stopped.then(() => lock.release()).finally(() => process.exit(0))
   })

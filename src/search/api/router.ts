@@ -19,18 +19,25 @@ export interface Route {
   readonly segments: readonly string[]
   readonly params: ReadonlySet<string>
   readonly handler: Handler
+  readonly changes: Changes
 }
+/** What a route changes: documents, or definitions of any kind. With `nothing`, the server does not commit for it. */
+type Changes = 'nothing' | 'documents' | 'definitions'
 
 /** Parameters that every request may have. */
 const common = ['pretty', 'human', 'error_trace', 'format', 'filter_path', 'source', 'source_content_type']
 
-/** `paths`: one or more, separated by blanks; `{name}` stands for a parameter. `params`: the names of the query string's parameters. */
-export function route(methods: string, paths: string, params: string, handler: Handler): Route[] {
+/**
+ * `paths`: one or more, separated by blanks; `{name}` stands for a parameter. `params`: the names of the query string's parameters. Unless
+ * `changes` says otherwise, a route with GET changes nothing, and any other changes definitions.
+ */
+export function route(methods: string, paths: string, params: string, handler: Handler, changes?: Changes): Route[] {
   return paths.split(' ').map((path) => ({
     methods: methods.split(' '),
     segments: path.split('/').filter((segment) => segment !== ''),
     params: new Set([...common, ...params.split(/\s+/).filter((name) => name !== '')]),
     handler,
+    changes: changes ?? (methods.includes('GET') ? 'nothing' : 'definitions'),
   }))
 }
 

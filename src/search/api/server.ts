@@ -2,6 +2,7 @@
 import { constants, gunzipSync, inflateSync } from 'node:zlib'
 import { writeJson } from '../../text/json.ts'
 import type { HttpCall, HttpReply } from '../../host/http.ts'
+import { diskRefusal } from '../disk-space.ts'
 import type { SearchNode } from '../node.ts'
 import { SearchError } from './errors.ts'
 import { filterPath } from './filter-path.ts'
@@ -9,12 +10,10 @@ import { prettyJson } from './json-text.ts'
 import { bodyBytesMax } from './limits.ts'
 import { asJson, formatOf, yamlText } from './media-types.ts'
 import { ApiRequest } from './request.ts'
-import { checkParams, Router, withoutType, type Answer } from './router.ts'
+import { checkParams, Router, withoutType, type Answer, type Route } from './router.ts'
 import { routes } from './routes/table.ts'
 
 export { bodyBytesMax }
-/** These requests cannot change settings or aliases of an existing index. */
-const onlyDocuments = /\/_(?:bulk|doc|create|update|search|msearch|count|mget|refresh)(?:\/|$)/
 const plainType = 'application/json; charset=UTF-8'
 
 export class SearchApi {
@@ -59,17 +58,27 @@ export class SearchApi {
         accept: call.headers.accept,
       })
       checkParams(found.route, request)
-      const answer = await found.route.handler(this.#node, request)
-      // Everything that a response acknowledges must be on disk.
-      if (call.method !== 'GET' && call.method !== 'HEAD') await this.#node.indices.saved(!onlyDocuments.test(path))
-      await this.#node.metadata.saved()
-      return this.#reply(call, request, answer)
+      return this.#reply(call, request, await this.#handle(found.route, request))
     } catch (error) {
       const refusal = error instanceof SearchError ? error : this.#bug(call, error)
       return this.#reply(call, request, { status: refusal.status, body: refusal.response() })
     }
   }
 
+  /** Everything that a response acknowledges is on disk. */
+  async #handle({ handler, changes }: Route, request: ApiRequest): Promise<Answer> {
+    const { commits } = this.#node.indices
+    const handle = async (): Promise<Answer> => handler(this.#node, request)
+    if (changes === 'nothing') return handle()
+    if (changes === 'definitions') return commits.change(handle)
+    await commits.admit(request.body.length)
+    let handled: Promise<Answer>
+    const stored = await commits.write(() => void (handled = handle()).catch(() => undefined))
+    // A refusal waits, too: a conflict with a document that is taken back is no conflict.
+    const failure = await stored()
+    if (failure) throw diskRefusal(failure, request.text('index'))
+    return handled!
+  }
   #bug(call: HttpCall, error: unknown): SearchError {
     const isDeep = error instanceof RangeError && /call stack/.test(error.message)
     if (isDeep) return new SearchError(400, 'illegal_argument_exception', 'the request is nested too deeply')

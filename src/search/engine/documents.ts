@@ -7,7 +7,7 @@ import { hasBit, newBits, setBit, type Bits } from './bits.ts'
 import { SegmentBuilder, type NewDocument } from './segment-builder.ts'
 import { viewOf, type Searcher, type SegmentView } from './searcher.ts'
 import type { Segment } from './segment.ts'
-import type { SliceLog } from './slice-log.ts'
+import { SliceFiles } from './slice-files.ts'
 import { bytesOfText, noSource, type SourceBytes } from './source-bytes.ts'
 import type { IndexStorage } from './storage.ts'
 
@@ -71,7 +71,8 @@ export class Documents {
   readonly #tokenizer: StandardTokenizer
   readonly #parser: DocumentParser
   readonly #now: () => number
-  readonly #storage: IndexStorage | undefined
+  /** Undefined if everything stays in memory. */
+  readonly files: SliceFiles | undefined
   #held: Held[] = []
   #builder: SegmentBuilder
   /** The documents of the open slice that are no longer in the builder. */
@@ -81,19 +82,9 @@ export class Documents {
   #nextSeqNo = 0
   #searcher: Searcher = { views: [], count: 0 }
   #count = 0
-  #log: SliceLog | undefined
-  /** Logs of ended slices that may not be on disk yet. */
-  readonly #endedLogs: SliceLog[] = []
-  #flushing: Promise<void> = Promise.resolve()
-  /** Files that have to be written, in order. Until they exist, the logs have everything. */
-  #tasks: (() => Promise<void>)[] = []
-  #writing: Promise<void> = Promise.resolve()
-  /** The number of ended slices without a segment file. They are in memory. */
-  #unwrittenSlices = 0
   /** The time of the last refresh. */
   refreshedMs = 0
   #isDirty = false
-  #keptUntilMs = 0
 
   constructor(parts: {
     name: string
@@ -108,9 +99,8 @@ export class Documents {
     this.#tokenizer = parts.tokenizer
     this.#parser = parts.parser
     this.#now = parts.now
-    this.#storage = parts.storage
     this.#builder = new SegmentBuilder(parts.tokenizer)
-    this.#log = parts.storage?.log(1)
+    this.files = parts.storage && new SliceFiles(parts.storage)
   }
 
   /** The number of existing documents, refreshed or not. */
@@ -199,7 +189,8 @@ export class Documents {
     const parsed = parse(this.#parser)
     const seqNo = this.#nextSeqNo++
     const { routing } = conditions
-    const position = this.#log?.append({ kind: 'index', isNewId: conditions.isNewId === true, id, seqNo, version, routing, source }) ?? 0
+    const isNewId = conditions.isNewId === true
+    const position = this.files?.log.append({ kind: 'index', isNewId, id, seqNo, version, routing, source }) ?? 0
     this.#put({ id, version, seqNo, routing, source, parsed, position }, old)
     if (this.#isFull) this.#endSlice()
     return { id, version, seqNo, primaryTerm: 1, result: old ? 'updated' : 'created' }
@@ -216,7 +207,7 @@ export class Documents {
     const version = this.#nextVersion(id, old && this.#stored(id, old), conditions)
     const seqNo = this.#nextSeqNo++
     if (old) {
-      this.#log?.append({ kind: 'delete', isNewId: false, id, seqNo, version, routing: undefined, source: noSource })
+      this.files?.log.append({ kind: 'delete', isNewId: false, id, seqNo, version, routing: undefined, source: noSource })
       this.#remove(id, old)
     }
     const at = this.#now()
@@ -270,19 +261,15 @@ export class Documents {
   }
   /** A scroll or point in time may read the files of deleted documents until then. */
   keepFiles(untilMs: number): void {
-    this.#keptUntilMs = Math.max(this.#keptUntilMs, untilMs)
+    const storage = this.files?.storage
+    if (storage) storage.keptUntilMs = Math.max(storage.keptUntilMs, untilMs)
   }
   #dropEmpty(): void {
-    const keepsFiles = this.#now() <= this.#keptUntilMs
+    const { files } = this
+    const keepsFiles = files !== undefined && this.#now() <= files.storage.keptUntilMs
     const isEmpty = ({ segment, slice, deletedCount }: Held): boolean =>
       deletedCount >= rootCount(segment) && (slice === undefined || !keepsFiles)
-    for (const { slice } of this.#held.filter(isEmpty))
-      if (slice !== undefined && this.#log)
-        this.#tasks.push(async () => {
-          // The log contains the newer versions of these documents.
-          await this.#flushLogs(true)
-          await this.#storage!.removeSlice(slice)
-        })
+    for (const { slice } of this.#held.filter(isEmpty)) if (slice !== undefined) files?.later(() => files.storage.removeSlice(slice))
     this.#held = this.#held.filter((held) => !isEmpty(held))
     this.#countSealed()
   }
@@ -342,7 +329,7 @@ export class Documents {
   get openBytes(): number {
     return this.#sealed.bytes + this.#builder.sourceSize
   }
-  /** Moves the documents of the open slice from memory to disk; `saved` resolves when they are there. */
+  /** Moves the documents of the open slice from memory to disk, after the next commit. */
   closeSlice(): void {
     if (this.openBytes === 0) return
     this.#endSlice()
@@ -363,36 +350,34 @@ export class Documents {
       this.#seal()
       this.#join(open())
     } else this.#seal()
-    const log = this.#log
-    if (!log || !this.#storage) {
+    const { files } = this
+    if (!files) {
       for (const held of open()) held.slice = 0
       this.#countSealed()
       return
     }
+    const { log, storage } = files
     const { slice } = log
-    const storage = this.#storage
-    this.#log = storage.log(slice + 1)
-    this.#endedLogs.push(log)
-    this.#tasks.push(() => this.#flushLogs(true))
+    files.endLog()
     // Deletions must be on disk first: once the segment file exists, the log of this slice is not read again.
     for (const held of this.#held)
       if (held.hasNewDeletions && held.deleted) {
         const deleted = held.deleted.slice()
         const own = held.slice ?? slice
         held.hasNewDeletions = false
-        this.#tasks.push(() => storage.writeDeleted(own, deleted))
+        files.later(() => storage.writeDeleted(own, deleted))
       }
     const ended = open()
     for (const held of ended) held.slice = slice
     this.#countSealed()
     for (const held of ended) {
       const { segment, positions } = held
-      this.#unwrittenSlices++
-      this.#tasks.push(async () => {
+      files.unwrittenSlices++
+      files.later(async () => {
         await storage.writeSegment(slice, segment, positions, log.size)
         const opened = storage.openSegment(slice)
         if (opened) this.#replace(held, opened.segment)
-        this.#unwrittenSlices--
+        files.unwrittenSlices--
       })
     }
   }
@@ -406,49 +391,12 @@ export class Documents {
     this.#searcher = { ...this.#searcher, views }
   }
 
-  /** Resolves when all writes so far are on disk. `isWhole`: in their final files, too, so that a restart reads no logs of ended slices. */
-  async saved(isSynced: boolean, isWhole = true): Promise<void> {
-    if (!this.#storage) return
-    if (this.#endedLogs.length > 0 || this.#log!.hasPending) await this.#flushLogs(isSynced)
-    else await this.#flushing
-    if (this.#tasks.length === 0) return
-    const written = this.#writeFiles()
-    // Writers that are faster than the disk have to wait, because ended slices are in memory.
-    if (isWhole || this.#unwrittenSlices > 1) await written
-    // After a failure, the next request tries again.
-    else written.catch(() => undefined)
-  }
-  #flushLogs(isSynced: boolean): Promise<void> {
-    const run = async (): Promise<void> => {
-      while (this.#endedLogs.length > 0) {
-        await this.#endedLogs[0].flush(true)
-        this.#endedLogs.shift()
-      }
-      // One write serves all waiting requests.
-      await this.#log!.flush(isSynced)
-    }
-    this.#flushing = this.#flushing.then(run, run)
-    return this.#flushing
-  }
-  #writeFiles(): Promise<void> {
-    const run = async (): Promise<void> => {
-      while (this.#tasks.length > 0) {
-        await this.#tasks[0]()
-        this.#tasks.shift()
-      }
-    }
-    this.#writing = this.#writing.then(run, run)
-    return this.#writing
-  }
-  /** Resolves when no file is being written. Those that are still missing are not written any more. */
-  async abandon(): Promise<void> {
-    this.#tasks = []
-    await Promise.allSettled([this.#flushing, this.#writing])
-  }
-  /** Loads the files of an earlier run. */
+  /** Reads the files. Needs no free space: a slice whose segment file cannot be written stays in memory. */
   async load(): Promise<void> {
-    const storage = this.#storage
-    if (!storage) return
+    const { files } = this
+    if (!files) return
+    const { storage } = files
+    let end = { slice: 1, size: 0 }
     const slices = await storage.slices()
     for (const [index, slice] of slices.entries()) {
       const opened = storage.openSegment(slice)
@@ -460,7 +408,8 @@ export class Documents {
         this.#held.push({ segment: opened.segment, deleted, deletedCount, view, ...fixed })
         this.#count += view.visibleCount
         this.#nextSeqNo = Math.max(this.#nextSeqNo, opened.maxSeqNo + 1)
-        this.#log = storage.log(slice + 1)
+        files.log = storage.log(slice + 1)
+        end = { slice: slice + 1, size: 0 }
         continue
       }
       const content = await storage.readLog(slice)
@@ -474,15 +423,16 @@ export class Documents {
         this.#put({ id, version, seqNo, routing, source, position, parsed: this.#parser.parseBytes(id, source) }, old)
       }
       if (content.damaged.length > 0) storage.damaged(slice, content.damaged)
-      await storage.truncateLog(slice, content.wholeSize)
-      this.#log = storage.log(slice, content.wholeSize)
-      if (index < slices.length - 1 || this.#isFull) {
-        this.#endSlice()
-        await this.saved(true)
-      }
+      files.log = storage.log(slice, content.wholeSize)
+      end = { slice, size: content.wholeSize }
+      files.later(() => storage.removeLooseDeleted(slice))
+      const isLast = index === slices.length - 1
+      if (!isLast || this.#isFull) this.#endSlice()
+      if (!isLast) await files.loaded()
     }
     this.#isDirty = true
     this.refresh()
+    await files.settle(end)
   }
 
   #nextVersion(id: string, old: StoredDocument | undefined, conditions: WriteConditions): number {

@@ -170,6 +170,8 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
   if (directory.version !== formatVersion)
     throw new DamagedFileError(`${path} has format ${directory.version}, this release reads ${formatVersion}`)
 
+  // The number of a removed slice may be used again.
+  const cached = `${path}\0${end.readInt32LE(4)}`
   /** The positions of sections that were whole. A second checksum would take as long as reading them from the page cache. */
   const whole = new Set<number>()
   const arrayOf = ({ type, at, size, crc }: Section, into?: ArrayBuffer, offset = 0): Numbers => {
@@ -188,7 +190,7 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
   const load = (name: string): Part | undefined => {
     if (!Object.hasOwn(directory.parts, name)) return undefined
     const entry = directory.parts[name]
-    return cache.get(`${path}\0${name}`, () => {
+    return cache.get(`${cached}\0${name}`, () => {
       // Only phrases need the positions, which are half of a text field.
       const { positions, ...others } = entry.sections
       const { sizes, of } = arrays(entry, Object.keys(others))
@@ -203,7 +205,7 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
           ...of,
           ...(terms && { terms }),
           get positions() {
-            return cache.get(`${path}\0${name}\0positions`, () => ({ size: positions.size, value: arrayOf(positions) }))
+            return cache.get(`${cached}\0${name}\0positions`, () => ({ size: positions.size, value: arrayOf(positions) }))
           },
         } as unknown as Part,
       }
@@ -214,13 +216,13 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
     const { kind, sections } = directory.parts[name]
     const section = kind === 'numbers' ? sections.values : sections.ordinals
     if (kind === 'text' || sections.starts || sections.lows) return undefined
-    const part = cache.find<Part>(`${path}\0${name}`)
+    const part = cache.find<Part>(`${cached}\0${name}`)
     if (part && part.kind !== 'text') return part.kind === 'numbers' ? part.values : part.ordinals
-    return cache.pass(`${path}\0${name}\0column`, section.size, (into) => arrayOf(section, into) as Float64Array | Int32Array)
+    return cache.pass(`${cached}\0${name}\0column`, section.size, (into) => arrayOf(section, into) as Float64Array | Int32Array)
   }
   const passingTerms = (name: string): Terms | undefined => {
     if (!Object.hasOwn(directory.parts, name) || directory.parts[name].kind !== 'terms') return undefined
-    const part = cache.find<Part>(`${path}\0${name}`)
+    const part = cache.find<Part>(`${cached}\0${name}`)
     if (part?.kind === 'terms') return part.terms
     const { bytes, termStarts } = directory.parts[name].sections
     const into = cache.passing(termStarts.size + bytes.size)
@@ -230,18 +232,18 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
   }
   const factsEntry = directory.parts[factsPath]
   const facts = (): Record<string, Numbers> =>
-    cache.get(`${path}\0facts`, () => {
+    cache.get(`${cached}\0facts`, () => {
       const { sizes, of } = arrays(factsEntry, ['versions', 'seqNos', 'positions', 'sizes'])
       return { size: sizes, value: of }
     })
   const ids = (): ByteTerms =>
-    cache.get(`${path}\0ids`, () => {
+    cache.get(`${cached}\0ids`, () => {
       const { sizes, of } = arrays(factsEntry, ['bytes', 'termStarts'])
       return { size: sizes, value: new ByteTerms(Buffer.from(of.bytes.buffer), of.termStarts as Uint32Array) }
     })
   const idTable = (): Uint32Array => {
     const { table } = factsEntry.sections
-    return cache.pass(`${path}\0table`, table.size, (into) => arrayOf(table, into) as Uint32Array)
+    return cache.pass(`${cached}\0table`, table.size, (into) => arrayOf(table, into) as Uint32Array)
   }
   let idFilter: IdFilter | undefined
   const { size } = directory
@@ -293,7 +295,7 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
   }
   const roots = directory.hasNested ? (arrays(factsEntry, ['roots']).of.roots as Uint32Array) : undefined
   const paths = Object.keys(directory.parts).filter((name) => name !== factsPath)
-  const kept = <T>(key: string, make: () => { size: number; value: T }): T => cache.get(`${path}\0${key}`, make)
+  const kept = <T>(key: string, make: () => { size: number; value: T }): T => cache.get(`${cached}\0${key}`, make)
   const segment = new Segment({ size, facts: stored, roots, fields: { get: load, keys: () => paths, column, passingTerms, kept } })
   return { segment, logSize: directory.logSize, maxSeqNo: directory.maxSeqNo }
 }

@@ -54,31 +54,37 @@ export class SliceLog {
   #size: number
   /** The position at which the open batch begins in the file. */
   #start: number
-  #isNew: boolean
-  /** Complete batches that are not on disk yet, and the position of the first one. */
+  /** Complete batches since the last cut, and the position of the first one. */
   readonly #closed: Buffer[] = []
-  #written: number
+  #fileSize: number
+  #isSynced = true
+  /** Whether the name of the file is on the device. */
+  #isNamed: boolean
 
-  /** `start`: the size of the valid part of the file. */
+  /** `start`: the size of the valid part of the file, which is on the device before the first cut. */
   constructor(disk: Disk, folder: string, slice: number, start: number, spare: SpareBatches) {
     this.#disk = disk
     this.#spare = spare
     this.slice = slice
     this.path = join(folder, logName(slice))
     this.#size = batchHeaderSize
-    this.#isNew = start === 0
+    this.#isNamed = start > 0
     this.#start = start === 0 ? headerSize : start
-    this.#written = this.#start
+    this.#fileSize = start
   }
 
   get size(): number {
     return this.#start + this.#size
   }
+  /** The size of the file after the last cut. */
+  get fileSize(): number {
+    return this.#fileSize
+  }
   get hasPending(): boolean {
     return this.#size > batchHeaderSize || this.#closed.length > 0
   }
 
-  /** The write is on disk when `flush` has resolved. Returns the position of the source. */
+  /** The write belongs to the next cut. Returns the position of the source. */
   append({ kind, isNewId, id, seqNo, version, routing = '', source }: LoggedWrite): number {
     const most = 32 + (id.length + routing.length) * 3 + source.end - source.start
     if (this.#size + most > batchBytesMax && this.#size > batchHeaderSize) this.#closeBatch()
@@ -100,22 +106,25 @@ export class SliceLog {
     return this.#start + at + 4
   }
 
-  /** Writes the batches that are not on disk yet. After a failure they stay, and the next flush tries again. */
-  async flush(isSynced: boolean): Promise<void> {
+  /** Returns a function that writes all that was appended so far, if there is anything to do. After a failure, the log is unusable. */
+  cut(isSynced: boolean): (() => Promise<void>) | undefined {
     if (this.#size > batchHeaderSize) this.#closeBatch()
-    if (this.#closed.length === 0) return
-    const file = await this.#disk.open(this.path, 'create')
-    try {
-      if (this.#isNew) await file.write([header()], 0)
-      const written = [...this.#closed]
-      await file.write(written, this.#written)
-      if (isSynced) await file.sync()
-      if (this.#isNew && isSynced) await this.#disk.syncDirectory(dirname(this.path))
-      this.#isNew = false
-      this.#written += written.reduce((sum, { length }) => sum + length, 0)
-      for (const batch of this.#closed.splice(0, written.length)) this.#spare.give(batch)
-    } finally {
-      await file.close()
+    if (this.#closed.length === 0 && (this.#isSynced || !isSynced)) return undefined
+    const batches = this.#closed.splice(0)
+    const position = this.#fileSize
+    this.#fileSize = this.#start
+    this.#isSynced = isSynced
+    return async () => {
+      const file = await this.#disk.open(this.path, 'create')
+      try {
+        await file.write(position === 0 ? [header(), ...batches] : batches, position)
+        if (isSynced) await file.sync()
+        if (isSynced && !this.#isNamed) await this.#disk.syncDirectory(dirname(this.path))
+        this.#isNamed ||= isSynced
+        for (const batch of batches) this.#spare.give(batch)
+      } finally {
+        await file.close()
+      }
     }
   }
   /** Later writes belong to the next batch. */

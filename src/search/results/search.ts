@@ -359,6 +359,7 @@ export function prepare(
   { isScored, rank }: { isScored: boolean; rank: number },
 ): Shard {
   const { index, filter } = target
+  index.checkReadable()
   const context = contextOf(node, target, request, isScored)
   const asked =
     request.query === undefined || request.query === null ? constant(1, (view) => view.visible) : compiled(context, request.query)

@@ -18,6 +18,7 @@ interface Template {
 
 export class BulkItems {
   readonly #filter: string | undefined
+  /** One for each action. Undefined if the filter removes it. */
   readonly #items: unknown[] = []
   #template: Template | undefined
 
@@ -25,22 +26,22 @@ export class BulkItems {
     this.#filter = filter || undefined
   }
 
-  add(action: string, item: Json): void {
-    const shown = this.#filtered(action, item)
-    if (shown !== undefined) this.#items.push(shown)
+  /** `at`: the place of the action in the request. */
+  set(at: number, action: string, item: Json): void {
+    this.#items[at] = this.#filtered(action, item)
   }
-  addWritten(action: string, index: Index, written: Written, isRefreshed: boolean): void {
+  setWritten(at: number, action: string, index: Index, written: Written, isRefreshed: boolean): void {
     let template = this.#template
     if (template?.index !== index || template.shown !== action || template.result !== written.result)
       template = this.#template = this.#prepare(action, index, written, isRefreshed)
     const { pieces } = template
-    if (pieces === undefined) return
+    if (pieces === undefined) return void (this.#items[at] = undefined)
     let text = pieces[0]
-    for (let at = 1; at < pieces.length; at += 2) {
-      const name = pieces[at]
-      text += (name === 'id' ? JSON.stringify(written.id) : name === 'version' ? written.version : written.seqNo) + pieces[at + 1]
+    for (let piece = 1; piece < pieces.length; piece += 2) {
+      const name = pieces[piece]
+      text += (name === 'id' ? JSON.stringify(written.id) : name === 'version' ? written.version : written.seqNo) + pieces[piece + 1]
     }
-    this.#items.push(new JsonText(text))
+    this.#items[at] = new JsonText(text)
   }
   #prepare(shown: string, index: Index, { result, primaryTerm }: Written, isRefreshed: boolean): Template {
     const item = {
@@ -60,6 +61,7 @@ export class BulkItems {
 
   answer(others: Json): Answer {
     const body = this.#filter === undefined ? others : (filterPath(others, this.#filter) as Json)
-    return { body: this.#items.length > 0 ? { ...body, items: this.#items } : body, isFiltered: true }
+    const items = this.#items.filter((item) => item !== undefined)
+    return { body: items.length > 0 ? { ...body, items } : body, isFiltered: true }
   }
 }

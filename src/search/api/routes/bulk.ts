@@ -1,5 +1,7 @@
 /** `_bulk`: many writes in one request, each with its own result. */
 import { parseKept } from '../json-text.ts'
+import type { Stored } from '../../commits.ts'
+import { diskRefusal } from '../../disk-space.ts'
 import { IntList } from '../../engine/int-list.ts'
 import { noSource, textOfBytes, type SourceBytes } from '../../engine/source-bytes.ts'
 import type { SearchNode } from '../../node.ts'
@@ -114,13 +116,12 @@ const carriageReturn = 0x0d
 /** After so many documents, searches continue, and the documents of the previous request get to the disk. */
 const pieceSize = 500
 
-async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
-  const started = node.clock.monotonic()
+/** `places` has the beginning and the end of each action's document. */
+function actionsOf(request: ApiRequest): { actions: Action[]; places: IntList } {
   const { body } = request
   if (body.length === 0) throw new SearchError(400, 'parse_exception', 'request body is required')
   if (body[body.length - 1] !== newline) throw illegalArgument('The bulk request must be terminated by a newline [\\n]')
   const actions: Action[] = []
-  /** For each action the beginning and the end of its document. */
   const places = new IntList()
   let lineNumber = 0
   let start = 0
@@ -162,45 +163,68 @@ async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
   )
   if (lacking.length > 0)
     throw invalidRequest(...lacking.slice(0, 100).map(({ index }) => `${index === undefined ? 'index' : 'id'} is missing`))
+  return { actions, places }
+}
 
+async function bulk(node: SearchNode, request: ApiRequest): Promise<Answer> {
+  const started = node.clock.monotonic()
+  const { commits } = node.indices
+  const { body } = request
+  const { actions, places } = actionsOf(request)
   const touched = new Set<Index>()
   const isForced = ['', 'true'].includes(request.text('refresh') ?? 'false')
   const response = new BulkItems(request.text('filter_path'))
   let hasErrors = false
-  let index: Index | undefined
-  let lastOf: Action | undefined
-  for (const [at, action] of actions.entries()) {
-    if (at % pieceSize === pieceSize - 1) {
-      await node.pause()
-      // Another request may have deleted or closed it.
-      index = undefined
-    }
-    try {
-      // The index is looked up again only if the action differs.
-      if (action !== lastOf || !index) {
-        index = undefined
-        index = (action.kind === 'delete' ? deletionIndex : writeIndex)(node, action.index!, action.options)
-        lastOf = action
-        touched.add(index)
+  const refuse = (at: number, refusal: SearchError, index?: Index): void => {
+    const action = actions[at]
+    hasErrors = true
+    response.set(at, action.shown, {
+      _index: index?.name ?? action.index,
+      _id: action.id ?? (index ? node.newId() : refusal.message.startsWith('pipeline with id') ? 'auto-generated' : null),
+      status: refusal.status,
+      error: refusal.body(),
+    })
+  }
+  /** Returns where the next piece begins. Between pieces, another request may delete or close an index. */
+  const writePiece = (from: number): number => {
+    const to = Math.min(actions.length, from + pieceSize)
+    let index: Index | undefined
+    for (let at = from; at < to; at++) {
+      const action = actions[at]
+      try {
+        // The index is looked up again only if the action differs.
+        if (action !== actions[at - 1] || !index) {
+          index = undefined
+          index = (action.kind === 'delete' ? deletionIndex : writeIndex)(node, action.index!, action.options)
+          touched.add(index)
+        }
+        const source = { body, start: places.items[at * 2], end: places.items[at * 2 + 1] }
+        if (action.kind === 'index' || action.kind === 'create') {
+          const written = indexDocument(node, index, action.id, source, action.isCreate, action.options)
+          response.setWritten(at, action.shown, index, written, isForced)
+        } else response.set(at, action.shown, change(node, request, index, action, source, isForced))
+      } catch (error) {
+        refuse(at, error instanceof SearchError ? error : bug(node, error), index)
+        // A document may have been refused because it took too long.
+        if (index) return at + 1
       }
-      const source = { body, start: places.items[at * 2], end: places.items[at * 2 + 1] }
-      if (action.kind === 'index' || action.kind === 'create') {
-        const written = indexDocument(node, index, action.id, source, action.isCreate, action.options)
-        response.addWritten(action.shown, index, written, isForced)
-      } else response.add(action.shown, change(node, request, index, action, source, isForced))
-    } catch (error) {
-      hasErrors = true
-      const refusal = error instanceof SearchError ? error : bug(node, error)
-      response.add(action.shown, {
-        _index: index?.name ?? action.index,
-        _id: action.id ?? (index ? node.newId() : refusal.message.startsWith('pipeline with id') ? 'auto-generated' : null),
-        status: refusal.status,
-        error: refusal.body(),
-      })
-      // A document may have been refused because it took too long.
-      await node.pause()
-      index = undefined
     }
+    return to
+  }
+
+  const pieces: { from: number; to: number; stored: Stored }[] = []
+  await commits.admit(body.length)
+  await node.inTurn(async () => {
+    for (let to = 0; to < actions.length;) {
+      const from = to
+      if (from > 0) await node.pause()
+      const stored = await commits.write(() => (to = writePiece(from)))
+      pieces.push({ from, to, stored })
+    }
+  })
+  for (const { from, to, stored } of pieces) {
+    const failure = await stored()
+    if (failure) for (let at = from; at < to; at++) refuse(at, diskRefusal(failure, actions[at].index))
   }
   refreshAfterWrite(request, touched)
   return response.answer({
@@ -246,6 +270,8 @@ export const bulkRoutes: readonly Route[] = [
     'POST PUT',
     '/_bulk /{index}/_bulk',
     'wait_for_active_shards refresh routing timeout _source _source_excludes _source_includes pipeline require_alias type',
-    (node, request) => node.inTurn(() => bulk(node, request)),
+    bulk,
+    // It commits piece by piece.
+    'nothing',
   ),
 ]

@@ -150,12 +150,13 @@ const params = `_source _source_excludes _source_includes allow_no_indices analy
   wait_for_completion`
 
 export const byQueryRoutes: readonly Route[] = [
-  ...route('POST', '/{index}/_delete_by_query', params, byQuery('delete')),
-  ...route('POST', '/{index}/_update_by_query', params, byQuery('update')),
+  ...route('POST', '/{index}/_delete_by_query', params, byQuery('delete'), 'documents'),
+  ...route('POST', '/{index}/_update_by_query', params, byQuery('update'), 'documents'),
   ...route(
     'POST',
     '/_reindex',
     'max_docs refresh requests_per_second scroll slices timeout wait_for_active_shards wait_for_completion',
     reindex,
+    'documents',
   ),
 ]

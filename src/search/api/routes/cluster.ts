@@ -1,4 +1,5 @@
 /** `_cluster`: health, settings, state and statistics. */
+import { checkDiskSetting, diskDefaults } from '../../disk-space.ts'
 import { healthOf, type IndexHealth, worst } from '../../health.ts'
 import { expansionOf } from '../../indices.ts'
 import type { Index } from '../../searchable-index.ts'
@@ -118,7 +119,7 @@ function getSettings(node: SearchNode, request: ApiRequest): Answer {
       persistent: shownSettings(request, persistent),
       transient: shownSettings(request, transient),
       ...(request.flag('include_defaults') && {
-        defaults: shownSettings(request, { 'cluster.name': node.clusterName, 'node.name': node.name }),
+        defaults: shownSettings(request, { 'cluster.name': node.clusterName, 'node.name': node.name, ...diskDefaults }),
       }),
     },
   }
@@ -136,11 +137,13 @@ function putSettings(node: SearchNode, request: ApiRequest): Answer {
       if (!/^(cluster|action|indices|search|ingest|logger|node|discovery|xpack|http|network|script|thread_pool|archived)\./.test(name))
         throw illegalArgument(`${kind} setting [${name}], not recognized`)
       if (value === null) delete settings[name]
+      else checkDiskSetting(name, String(value))
     }
-    const names = Object.keys(clusterSettings(body[kind]))
-    for (const name of names) delete stored[kind][name]
-    Object.assign(stored[kind], settings)
     given.set(kind, settings)
+  }
+  for (const kind of ['persistent', 'transient'] as const) {
+    for (const name of Object.keys(clusterSettings(body[kind]))) delete stored[kind][name]
+    Object.assign(stored[kind], given.get(kind))
   }
   node.metadata.changed()
   return {

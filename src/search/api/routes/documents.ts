@@ -70,7 +70,8 @@ export function writtenBody(index: Index, written: Omit<Written, 'result'> & { r
 
 function put(node: SearchNode, request: ApiRequest, onlyCreates = false): Answer {
   if (request.body.length === 0) throw new SearchError(400, 'parse_exception', 'request body is required')
-  const opType = request.text('op_type') ?? 'index'
+  // A document without an id is always new, so a data stream takes it.
+  const opType = request.text('op_type') ?? (request.text('id') === undefined ? 'create' : 'index')
   if (opType !== 'index' && opType !== 'create') throw illegalArgument(`opType must be 'create' or 'index', found: [${opType}]`)
   const options = writeOptions(request)
   const isCreate = opType === 'create' || onlyCreates
@@ -237,12 +238,18 @@ function mget(node: SearchNode, request: ApiRequest): Answer {
 }
 
 export const documentRoutes: readonly Route[] = [
-  ...route('PUT POST', '/{index}/_doc/{id}', writeParams, put),
-  ...route('PUT POST', '/{index}/_create/{id}', writeParams, (node, request) => put(node, request, true)),
-  ...route('POST', '/{index}/_doc', writeParams, put),
+  ...route('PUT POST', '/{index}/_doc/{id}', writeParams, put, 'documents'),
+  ...route('PUT POST', '/{index}/_create/{id}', writeParams, (node, request) => put(node, request, true), 'documents'),
+  ...route('POST', '/{index}/_doc', writeParams, put, 'documents'),
   ...route('GET', '/{index}/_doc/{id}', readParams, get),
   ...route('GET', '/{index}/_source/{id}', readParams, getSource),
-  ...route('DELETE', '/{index}/_doc/{id}', writeParams, remove),
-  ...route('POST', '/{index}/_update/{id}', `${writeParams} lang retry_on_conflict _source _source_excludes _source_includes`, update),
+  ...route('DELETE', '/{index}/_doc/{id}', writeParams, remove, 'documents'),
+  ...route(
+    'POST',
+    '/{index}/_update/{id}',
+    `${writeParams} lang retry_on_conflict _source _source_excludes _source_includes`,
+    update,
+    'documents',
+  ),
   ...route('GET POST', '/_mget /{index}/_mget', readParams, mget),
 ]

@@ -1,4 +1,5 @@
 /** Creates, deletes, describes, opens, closes and refreshes indices. */
+import { isNoSpace } from '../../disk-space.ts'
 import { expansionOf, type IndexDefinition } from '../../indices.ts'
 import { nestedSettings, type FlatSettings } from '../../index-settings.ts'
 import { isPattern, matches } from '../../names.ts'
@@ -57,6 +58,7 @@ export function shownSettings(index: Index, isHuman: boolean): FlatSettings {
     'index.uuid': index.uuid,
     'index.version.created': '7172999',
     ...(isHuman && { 'index.version.created_string': '7.17.29' }),
+    ...(isNoSpace(index.writeFailure) && { 'index.blocks.read_only_allow_delete': 'true' }),
     ...index.settings,
   }
 }
@@ -96,9 +98,11 @@ function exists(node: SearchNode, request: ApiRequest): Answer {
       ))
   return { status: isMissing ? 404 : 200, body: {} }
 }
-function refresh(node: SearchNode, request: ApiRequest): Answer {
+async function refresh(node: SearchNode, request: ApiRequest): Promise<Answer> {
   const indices = node.indices.resolve(request.text('index'), expansionOf(request))
   for (const index of indices) index.documents.refresh()
+  // Slices without documents go now.
+  await node.indices.saved(false)
   return { body: { _shards: allShards(indices) } }
 }
 /** Nothing to do: writes are already on disk, and segments are merged automatically. */

@@ -310,14 +310,15 @@ export const searchRoutes: readonly Route[] = [
   ...route('GET POST', '/_msearch /{index}/_msearch', `${searchParams} max_concurrent_searches`, msearch),
   ...route('GET POST', '/_count /{index}/_count', queryParams, count),
   ...route('GET POST', '/_search/scroll /_search/scroll/{scroll_id}', 'scroll scroll_id rest_total_hits_as_int', scroll),
-  ...route('DELETE', '/_search/scroll /_search/scroll/{scroll_id}', 'scroll_id', clearScroll),
+  ...route('DELETE', '/_search/scroll /_search/scroll/{scroll_id}', 'scroll_id', clearScroll, 'nothing'),
   ...route(
     'POST',
     '/{index}/_pit /{index}/_search/point_in_time',
     'keep_alive preference routing allow_partial_pit_creation ignore_unavailable allow_no_indices expand_wildcards',
     openPit,
+    'nothing',
   ),
-  ...route('DELETE', '/_pit /_search/point_in_time /_search/point_in_time/_all', '', closePit),
+  ...route('DELETE', '/_pit /_search/point_in_time /_search/point_in_time/_all', '', closePit, 'nothing'),
   ...route('GET POST', '/_validate/query /{index}/_validate/query', `${queryParams} explain rewrite all_shards`, validate),
   ...route('GET POST', '/{index}/_explain/{id}', `${queryParams} _source _source_excludes _source_includes stored_fields`, explain),
 ]
