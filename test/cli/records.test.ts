@@ -222,3 +222,13 @@ describe('records of the coordinators are printed as by their formatters', () =>
     )
   })
 })
+
+test.each([
+  ['\\|', 'a:1|b:2|'],
+  ['\\s*[;,]\\s*', 'a:1 ; b:2'],
+  ['|', 'a:1|b:2'],
+  ['||', 'a:1||b:2'],
+])('headers.separator=%s is a Java pattern, or text where it cannot be one', (separator, line) => {
+  const reader = new LineReader(new Map(Object.entries({ 'parse.headers': 'true', 'headers.separator': separator })))
+  expect(reader.record(Buffer.from(`${line}\tvalue`)).headers?.map(({ key, value }) => `${key}=${value}`)).toEqual(['a=1', 'b=2'])
+})

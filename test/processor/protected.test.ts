@@ -142,6 +142,7 @@ test('settings that would protect nothing are refused', async () => {
     'output.kafka.ssl.cipher_suites is not supported',
   )
   for (const [settings, reason] of [
+    ['kafka { topics_pattern => "\\p{InGreek}" }', 'topics_pattern \\p{InGreek} cannot be used: a block of Unicode'],
     ['kafka { sasl_mechanism => "PLAIN" }', 'sasl_mechanism has no effect without security_protocol'],
     ['kafka { security_protocol => SASL_SSL }', 'sasl_mechanism=GSSAPI does not work here'],
     ['kafka { security_protocol => SSL ssl_truststore_location => "/none.jks" }', 'ssl_truststore_location=/none.jks cannot be used'],

@@ -70,7 +70,7 @@ test('patterns are read as Java reads them, and a broken one is named', async ()
   const analyze = async (pattern: string) =>
     (await server.call('POST', '/_analyze', { tokenizer: { type: 'pattern', pattern }, text: 'a-bXc' })).body
   expect((await analyze('(?i)\\-|x')).tokens).toMatchObject([{ token: 'a' }, { token: 'b' }, { token: 'c' }])
-  expect(await analyze('(')).toMatchObject({ status: 400, error: { reason: 'the pattern [(] is not valid: Unterminated group' } })
+  expect(await analyze('(')).toMatchObject({ status: 400, error: { reason: 'the pattern [(] is not valid: a ( is not closed' } })
 })
 
 test.each([

@@ -1,5 +1,7 @@
 /** Turns lines into records like Apache's LineMessageReader, without decoding their bytes. */
+import { isUtf8 } from 'node:buffer'
 import type { NewRecord } from '../../kafka/records/record.ts'
+import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
 import { OptionError } from '../tool/options.ts'
 
 /** A part of the line is missing. */
@@ -16,6 +18,7 @@ export class LineReader {
   readonly #keySeparator: Buffer
   readonly #headersDelimiter: Buffer
   readonly #headersSeparator: Buffer
+  readonly #headersPattern: RegExp | undefined
   readonly #headersKeySeparator: Buffer
   readonly #nullMarker: Buffer | undefined
   #line = 0
@@ -30,6 +33,7 @@ export class LineReader {
     this.#keySeparator = bytes('key.separator', '\t')
     this.#headersDelimiter = bytes('headers.delimiter', '\t')
     this.#headersSeparator = bytes('headers.separator', ',')
+    this.#headersPattern = this.#parsesHeaders ? separatorPattern(this.#headersSeparator.toString()) : undefined
     this.#headersKeySeparator = bytes('headers.key.separator', ':')
     const marker = properties.get('null.marker')
     this.#nullMarker = marker === undefined ? undefined : Buffer.from(marker)
@@ -76,7 +80,10 @@ export class LineReader {
   }
   #headers(text: Buffer, line: Buffer): { key: string; value: Buffer | null }[] {
     const headers: { key: string; value: Buffer | null }[] = []
-    for (const pair of split(text, this.#headersSeparator)) {
+    const pairs = this.#headersPattern ? splitAt(text, this.#headersPattern) : split(text, this.#headersSeparator)
+    // Java drops the empty parts at the end.
+    while (pairs.length > 1 && pairs.at(-1)!.length === 0) pairs.pop()
+    for (const pair of pairs) {
       const at = pair.indexOf(this.#headersKeySeparator)
       if (at < 0 && !this.#ignoresErrors)
         throw new LineError(`No header key separator found in pair '${pair}' on line number ${this.#line}: '${line}'`)
@@ -93,6 +100,29 @@ export class LineReader {
   }
 }
 
+/** Apache reads `headers.separator` as a Java pattern. Undefined for plain text, and for one such as `|` that only works as text. */
+function separatorPattern(separator: string): RegExp | undefined {
+  if (separator.length < 2 || !/[\\[(|*+?.{^$]/.test(separator)) return undefined
+  try {
+    const pattern = new JavaPattern(separator)
+    return pattern.matches('') ? undefined : pattern.finder()
+  } catch (error) {
+    if (!(error instanceof JavaPatternError)) throw error
+    if (error.kind === 'invalid') return undefined
+    throw new OptionError(`headers.separator=${separator} cannot be used: ${error.message}`)
+  }
+}
+function splitAt(bytes: Buffer, pattern: RegExp): Buffer[] {
+  const encoding = isUtf8(bytes) ? 'utf8' : 'latin1'
+  const text = bytes.toString(encoding)
+  const parts: string[] = []
+  let from = 0
+  for (const match of text.matchAll(pattern)) {
+    if (match.index > 0 || match[0] !== '') parts.push(text.slice(from, match.index))
+    from = match.index + match[0].length
+  }
+  return [...parts, text.slice(from)].map((part) => Buffer.from(part, encoding))
+}
 function split(text: Buffer, separator: Buffer): Buffer[] {
   const parts: Buffer[] = []
   let from = 0

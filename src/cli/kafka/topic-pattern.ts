@@ -1,17 +1,20 @@
-/** Chooses topics by regular expression, like Apache's tools: it must match the whole name, and a comma means "or". */
+/** Chooses topics by a Java pattern, like Apache's tools: it must match the whole name, and a comma outside of `{1,3}` means "or". */
+import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
 import { OptionError } from '../tool/options.ts'
 
 export function topicPattern(text: string): (name: string) => boolean {
   const source = text
     .trim()
-    .replaceAll(',', '|')
     .replaceAll(' ', '')
+    .replace(/\{\d+,\d*\}|,/g, (found) => (found === ',' ? '|' : found))
     .replace(/^["']+|["']+$/g, '')
-  let pattern: RegExp
   try {
-    pattern = new RegExp(`^(?:${source})$`)
-  } catch {
-    throw new OptionError(`${source} is an invalid regex.`)
+    const pattern = new JavaPattern(source)
+    return (name) => pattern.matches(name)
+  } catch (error) {
+    if (!(error instanceof JavaPatternError)) throw error
+    throw new OptionError(
+      error.kind === 'invalid' ? `${source} is an invalid regex.` : `The regex ${source} cannot be used: ${error.message}.`,
+    )
   }
-  return (name) => pattern.test(name)
 }

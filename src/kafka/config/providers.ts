@@ -1,6 +1,7 @@
 /** Apache's config providers, which supply the values of placeholders: from a properties file, a folder of files or the environment. */
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import type { Disk } from '../../host/host.ts'
+import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
 import { parseProperties, type PropertyEntry } from '../../wire/properties.ts'
 import { decodeText, TextError } from '../../wire/text-file.ts'
 import { invalid, type ConfigRefusal } from './refusal.ts'
@@ -66,7 +67,7 @@ export function providersIn(
     try {
       providers.set(name, sources ? known.create(sources, limit?.value.trim()) : () => undefined)
     } catch (error) {
-      if (!(error instanceof ProviderError)) throw error
+      if (!(error instanceof ProviderError || error instanceof JavaPatternError)) throw error
       refusals.push(invalid(undefined, limit!, error.message))
       providers.set(name, () => {
         throw new ProviderError(`${limitKey} is invalid`)
@@ -110,15 +111,10 @@ function directoryProvider({ disk }: ProviderSources, limit: string | undefined)
 }
 
 function environmentProvider({ environment }: ProviderSources, limit: string | undefined): Provider {
-  let allowed: RegExp | undefined
-  try {
-    allowed = limit === undefined ? undefined : new RegExp(`^(?:${limit})$`, 'u')
-  } catch (cause) {
-    throw new ProviderError((cause as Error).message, { cause })
-  }
+  const allowed = limit === undefined ? undefined : new JavaPattern(limit)
   return (path, name) => {
     if (path !== '') throw new ProviderError('the environment has no paths. Write ${PROVIDER:NAME}')
-    if (allowed?.test(name) === false) throw new ProviderError(`${name} does not match the provider's allowlist.pattern`)
+    if (allowed?.matches(name) === false) throw new ProviderError(`${name} does not match the provider's allowlist.pattern`)
     const value = Object.hasOwn(environment, name) ? environment[name] : undefined
     if (value === undefined) throw new ProviderError(`the environment has no variable ${name}`)
     return value

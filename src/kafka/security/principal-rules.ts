@@ -1,10 +1,12 @@
-/** `ssl.principal.mapping.rules`: how the name in a certificate becomes the name of a user. */
+/** `ssl.principal.mapping.rules`: how the name in a certificate becomes the name of a user (`SslPrincipalMapper`). */
+import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
 import { LoginSettingError } from '../client/login-setting-error.ts'
 
 /** The user for the name in a certificate. Undefined if no rule applies. */
 export type PrincipalRules = (name: string) => string | undefined
 
-const ruleText = /^\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))\s*(?:,|$)/
+/** A rule may be empty. */
+const ruleText = /^(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))?\s*(?:,\s*|$)/
 
 /** Throws a LoginSettingError for a rule that cannot be read. */
 export function principalRules(key: string, text: string): PrincipalRules {
@@ -14,7 +16,13 @@ export function principalRules(key: string, text: string): PrincipalRules {
     if (!found)
       throw new LoginSettingError(`${key} has '${rest}', which is neither DEFAULT nor RULE:PATTERN/REPLACEMENT/, with L or U behind it`)
     const [whole, isDefault, pattern, replacement, letters] = found
-    rules.push(isDefault ? (name) => name : rule(key, { pattern, replacement, letters }))
+    try {
+      if (isDefault) rules.push((name) => name)
+      else if (pattern !== undefined) rules.push(rule(new JavaPattern(pattern), replacement, letters))
+    } catch (cause) {
+      if (!(cause instanceof JavaPatternError)) throw cause
+      throw new LoginSettingError(`${key} has RULE:${pattern}/${replacement}/, which cannot be used: ${cause.message}`, { cause })
+    }
     rest = rest.slice(whole.length)
   }
   return (name) => {
@@ -26,36 +34,12 @@ export function principalRules(key: string, text: string): PrincipalRules {
   }
 }
 
-function rule(key: string, { pattern, replacement, letters }: { pattern: string; replacement: string; letters: string }): PrincipalRules {
-  let whole: RegExp
-  let each: RegExp
-  try {
-    whole = new RegExp(`^(?:${pattern})$`, 'u')
-    each = new RegExp(pattern, 'gu')
-  } catch (cause) {
-    throw new LoginSettingError(`${key} has the pattern ${pattern}, which cannot be read: ${(cause as Error).message}`, { cause })
-  }
+function rule(pattern: JavaPattern, replacement: string, letters: string): PrincipalRules {
+  // Without any group, `$1` would make one user of all clients. Apache's broker refuses them.
+  const replace = pattern.replacer(replacement, { keepsUnknownNumbers: pattern.groupCount > 0 })
   return (name) => {
-    if (!whole.test(name)) return undefined
-    const user = name.replace(each, (...found: unknown[]) =>
-      filled(
-        replacement,
-        found.slice(
-          0,
-          found.findIndex((item) => typeof item === 'number'),
-        ),
-      ),
-    )
+    if (!pattern.matches(name)) return undefined
+    const user = replace(name)
     return letters === 'L' ? user.toLowerCase() : letters === 'U' ? user.toUpperCase() : user
   }
 }
-/** `$1` stands for the first group. A number without a group stays as it is, and so does a character behind a backslash. */
-const filled = (replacement: string, groups: readonly unknown[]): string =>
-  replacement.replace(/\\(.)|\$(\d+)/g, (text, escaped: string | undefined, digits: string) => {
-    if (escaped !== undefined) return escaped
-    for (let length = digits.length; length > 0; length--) {
-      const index = Number(digits.slice(0, length))
-      if (index < groups.length) return String(groups[index] ?? '') + digits.slice(length)
-    }
-    return text
-  })

@@ -3,11 +3,11 @@ import { Fetcher } from '../../kafka/client/fetcher.ts'
 import { GroupMember } from '../../kafka/client/group-member.ts'
 import { GroupPositions } from '../../kafka/client/position-sources.ts'
 import { RecordConsumer, type ConsumedRecord } from '../../kafka/client/record-consumer.ts'
+import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
 import { codecOf } from '../codecs/codec.ts'
 import type { Event, Fields } from '../event/event.ts'
 import { kafkaSecurityOf, kafkaTrouble, unusedClientSettings } from '../kafka-settings.ts'
 import type { InputFactory } from '../plugin-io.ts'
-import { rubyRegExp } from '../ruby-regexp.ts'
 
 /** The longest wait of a poll, and so of a stop. */
 const pollMs = 500
@@ -19,7 +19,8 @@ const fetchBytesMax = 4 * 1024 * 1024
 export const kafka: InputFactory = (settings, io, make) => {
   const { host } = io
   const bootstrapServers = settings.list('bootstrap_servers', ['localhost:9092']).join()
-  const pattern = settings.text('topics_pattern')
+  const patternText = settings.text('topics_pattern')
+  const pattern = patternText === undefined ? undefined : topicsPattern(settings, patternText)
   const topics = settings.list('topics', ['logstash'])
   const groupId = settings.text('group_id', 'logstash')
   const clientId = settings.text('client_id', 'logstash')
@@ -120,10 +121,18 @@ export const kafka: InputFactory = (settings, io, make) => {
   }
 }
 
-async function matching(client: KafkaClient, pattern: string): Promise<string[]> {
-  const matches = rubyRegExp(`\\A(?:${pattern})\\z`)
+/** Logstash hands it to Kafka's client, so it has Java's syntax and not Ruby's. */
+function topicsPattern(settings: Parameters<InputFactory>[0], text: string): JavaPattern {
+  try {
+    return new JavaPattern(text)
+  } catch (error) {
+    if (!(error instanceof JavaPatternError)) throw error
+    return settings.fail(`topics_pattern ${text} cannot be used: ${error.message}`, error)
+  }
+}
+async function matching(client: KafkaClient, pattern: JavaPattern): Promise<string[]> {
   const { topics } = await client.retrying('Metadata', () => client.metadata(null))
-  return topics.flatMap(({ name, isInternal }) => (name !== null && !isInternal && matches.test(name) ? [name] : []))
+  return topics.flatMap(({ name, isInternal }) => (name !== null && !isInternal && pattern.matches(name) ? [name] : []))
 }
 function decorated({ topic, partition, record }: ConsumedRecord, consumerGroup: string, withHeaders: boolean): Fields {
   const facts: Fields = {

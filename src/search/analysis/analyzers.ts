@@ -5,7 +5,7 @@ import { StandardTokenizer } from './standard-tokenizer.ts'
 import type { Token } from './token.ts'
 import { tokenFilter, type TokenFilter } from './token-filters.ts'
 import { tokenizer, type Settings, type Tokenizer } from './tokenizers.ts'
-import { userPattern, watched } from './user-pattern.ts'
+import { patternReplace, watched } from './user-pattern.ts'
 
 export interface Analyzer {
   readonly name: string
@@ -25,7 +25,7 @@ export interface AnalysisSettings {
   char_filter?: Readonly<Record<string, Settings>>
 }
 
-function charFilter(type: string, settings: Settings): CharFilter {
+function charFilter(type: string, settings: Settings, isStored: boolean): CharFilter {
   switch (type) {
     case 'html_strip':
       return (text) =>
@@ -36,10 +36,8 @@ function charFilter(type: string, settings: Settings): CharFilter {
       const pairs = ([settings.mappings ?? []].flat() as string[]).map((rule) => rule.split('=>').map((side) => side.trim()))
       return (text) => pairs.reduce((changed, [from, to]) => changed.replaceAll(from, to), text)
     }
-    case 'pattern_replace': {
-      const pattern = userPattern(settings.pattern ?? '', 'gu')
-      return (text) => text.replace(pattern, String(settings.replacement ?? ''))
-    }
+    case 'pattern_replace':
+      return patternReplace(settings, isStored)
     default:
       throw illegalArgument(`failed to find global char_filter under [${type}]`)
   }
@@ -50,6 +48,8 @@ const listOf = (value: unknown): string[] =>
 
 export class Analyzers {
   readonly watchdog: Watchdog
+  /** The settings come from disk: see `usePattern`. */
+  isStored = false
   #settings: AnalysisSettings
   readonly #standard: StandardTokenizer
   readonly #known = new Map<string, Analyzer>()
@@ -157,15 +157,19 @@ export class Analyzers {
   }
   #tokenizer(name: string | Settings): Tokenizer {
     const own = typeof name === 'string' ? this.#settings.tokenizer?.[name] : name
-    return watched(this.watchdog, own?.pattern, tokenizer(own ? String(own.type) : (name as string), own ?? {}, this.#standard))
+    return watched(
+      this.watchdog,
+      own?.pattern,
+      tokenizer(own ? String(own.type) : (name as string), own ?? {}, this.#standard, this.isStored),
+    )
   }
   #filter(name: string | Settings): TokenFilter {
     const own = typeof name === 'string' ? this.#settings.filter?.[name] : name
-    return watched(this.watchdog, own?.pattern, tokenFilter(own ? String(own.type) : (name as string), own ?? {}))
+    return watched(this.watchdog, own?.pattern, tokenFilter(own ? String(own.type) : (name as string), own ?? {}, this.isStored))
   }
   #charFilter(name: string | Settings): CharFilter {
     const own = typeof name === 'string' ? this.#settings.char_filter?.[name] : name
-    return watched(this.watchdog, own?.pattern, charFilter(own ? String(own.type) : (name as string), own ?? {}))
+    return watched(this.watchdog, own?.pattern, charFilter(own ? String(own.type) : (name as string), own ?? {}, this.isStored))
   }
 }
 

@@ -3,7 +3,7 @@ import { illegalArgument } from '../api/errors.ts'
 import { porterStem } from './porter-stemmer.ts'
 import { TokenCount, type Token } from './token.ts'
 import type { Settings } from './tokenizers.ts'
-import { userPattern } from './user-pattern.ts'
+import { patternReplace } from './user-pattern.ts'
 
 export type TokenFilter = (tokens: Token[]) => Token[]
 
@@ -96,7 +96,7 @@ function synonyms(settings: Settings): TokenFilter {
   })
 }
 
-export function tokenFilter(type: string, settings: Settings): TokenFilter {
+export function tokenFilter(type: string, settings: Settings, isStored = false): TokenFilter {
   switch (type) {
     case 'lowercase':
       return eachTerm((term) => term.toLowerCase())
@@ -140,10 +140,8 @@ export function tokenFilter(type: string, settings: Settings): TokenFilter {
       }
     case 'limit':
       return (tokens) => tokens.slice(0, Number(settings.max_token_count ?? 1))
-    case 'pattern_replace': {
-      const pattern = userPattern(settings.pattern ?? '', 'gu')
-      return eachTerm((term) => term.replace(pattern, String(settings.replacement ?? '')))
-    }
+    case 'pattern_replace':
+      return eachTerm(patternReplace(settings, isStored))
     case 'ngram':
     case 'nGram':
       return ngrams(settings, false)

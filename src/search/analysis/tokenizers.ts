@@ -2,7 +2,7 @@
 import { illegalArgument } from '../api/errors.ts'
 import { StandardTokenizer } from './standard-tokenizer.ts'
 import { TokenCount, type Token } from './token.ts'
-import { userPattern } from './user-pattern.ts'
+import { usePattern } from './user-pattern.ts'
 
 export type Tokenizer = (text: string) => Token[]
 export type Settings = Readonly<Record<string, unknown>>
@@ -17,12 +17,12 @@ class Words {
   }
 }
 
-function byPattern(pattern: RegExp, group = 0): Tokenizer {
+function byPattern(pattern: RegExp, termOf = (match: RegExpMatchArray): string => match[0]): Tokenizer {
   return (text) => {
     const words = new Words()
     for (const match of text.matchAll(pattern)) {
-      const term = match[group] ?? ''
-      words.add(term, match.index + match[0].indexOf(term))
+      const term = termOf(match)
+      if (term !== '') words.add(term, match.index + match[0].indexOf(term))
     }
     return words.tokens
   }
@@ -71,10 +71,12 @@ function pathHierarchy(settings: Settings): Tokenizer {
     return words.tokens
   }
 }
-function split(settings: Settings): Tokenizer {
-  const pattern = userPattern(settings.pattern ?? '\\W+', /CASE_INSENSITIVE/.test(String(settings.flags)) ? 'gui' : 'gu')
-  const group = Number(settings.group ?? -1)
-  if (group >= 0) return byPattern(pattern, group)
+function patternTokenizer({ pattern = '\\W+', flags, group = -1 }: Settings, isStored: boolean): Tokenizer {
+  return usePattern({ pattern, flags }, isStored, (read) =>
+    Number(group) >= 0 ? byPattern(read.finder(), read.group(Number(group))) : split(read.finder()),
+  )
+}
+function split(pattern: RegExp): Tokenizer {
   return (text) => {
     const words = new Words()
     let start = 0
@@ -87,7 +89,7 @@ function split(settings: Settings): Tokenizer {
   }
 }
 
-export function tokenizer(type: string, settings: Settings, standard: StandardTokenizer): Tokenizer {
+export function tokenizer(type: string, settings: Settings, standard: StandardTokenizer, isStored = false): Tokenizer {
   switch (type) {
     case 'standard':
     case 'uax_url_email':
@@ -110,14 +112,14 @@ export function tokenizer(type: string, settings: Settings, standard: StandardTo
     case 'PathHierarchy':
       return pathHierarchy(settings)
     case 'pattern':
-      return split(settings)
+      return patternTokenizer(settings, isStored)
     case 'char_group': {
       const marks = ([settings.tokenize_on_chars ?? []].flat() as string[]).map(
         (name) =>
           ({ whitespace: '\\s', letter: '\\p{L}', digit: '\\p{Nd}', punctuation: '\\p{P}', symbol: '\\p{S}' })[name] ??
           `\\u{${name.codePointAt(0)!.toString(16)}}`,
       )
-      return split({ pattern: `[${marks.join('')}]` })
+      return split(new RegExp(`[${marks.join('')}]`, 'gu'))
     }
     default:
       throw illegalArgument(`failed to find global tokenizer under [${type}]`)

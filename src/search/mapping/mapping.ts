@@ -6,7 +6,7 @@ import type { DateFormats } from '../dates/date-format.ts'
 import { isPattern, wildcard } from '../names.ts'
 import { fieldTypes, isDate } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
-import { userPattern, watched } from '../analysis/user-pattern.ts'
+import { usePattern, watched } from '../analysis/user-pattern.ts'
 
 type Json = Record<string, unknown>
 
@@ -67,8 +67,8 @@ export class Mapping {
   }
   /** Whether a name matches the regular expression of a dynamic template. */
   matchesRegex(pattern: string, name: string): boolean {
-    const whole = userPattern(`^(?:${pattern})$`, '')
-    return watched(this.#analyzers.watchdog, pattern, (text: string) => whole.test(text))(name)
+    const { isStored, watchdog } = this.#analyzers
+    return usePattern({ pattern }, isStored, (read) => watched(watchdog, pattern, (text: string) => read.matches(text))(name))
   }
   get fieldsMax(): number {
     return this.#limits().totalFields

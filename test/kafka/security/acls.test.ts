@@ -92,7 +92,10 @@ test('rules make users of these names', () => {
   expect(map('RULE:^CN=(.*?),OU=(.*?),.*$/$1@$2-$9/L, DEFAULT')).toBe('duke@ops-$9')
   expect(map('RULE:^CN=(.*?)$/$1/,RULE:^.*OU=x.*$/x/')).toBe('Duke,OU=Ops,O=Org')
   expect(map('RULE:^OU=x.*$/x/')).toBeUndefined()
-  for (const wrong of ['RULE:x', 'default', 'RULE:(/x/']) expect(() => map(wrong), wrong).toThrow('ssl.principal.mapping.rules')
+  expect(map('RULE:^CN=(?<n>[^,]+).*$/${n}/')).toBe('Duke')
+  expect(map(String.raw`,RULE:(?i)^cn=app\-([\w-.]+)\,O=\p{Alnum}+$/\$$1/U,`, 'CN=app-a.b-c,O=x1')).toBe('$A.B-C')
+  for (const wrong of ['RULE:x', 'default', 'RULE:(/x/', 'RULE:CN=.*/$1/', 'RULE:(.*)/${n}/', 'RULE:(?:CN=(\\w+)|.)*/$1/'])
+    expect(() => map(wrong), wrong).toThrow('ssl.principal.mapping.rules')
 })
 
 const folder = mkdtempSync(join(tmpdir(), 'ottla-acls-'))
