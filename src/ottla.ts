@@ -101,6 +101,7 @@ export class Ottla {
     const temporary = options.dataDir === undefined
     const dataDir = options.dataDir ?? (await temporaryDirectory('ottla-'))
     const cleanUp = async (): Promise<void> => {
+      host.http.close()
       if (temporary) await host.disk.removeTree(dataDir)
     }
     const address = options.host ?? '127.0.0.1'
@@ -231,6 +232,7 @@ export class OttlaCluster {
     const started: { stop(): Promise<void> }[] = []
     const brokers = new Map<number, Broker>()
     const cleanUp = async (): Promise<void> => {
+      host.http.close()
       if (temporary) await host.disk.removeTree(dataDir)
     }
     try {

@@ -179,7 +179,10 @@ async function startRooms(
   const credentials = new ScramCredentials(zookeeper, host.logger)
   const secret = tokenSecretIn(values)
   const tokens = secret === undefined ? undefined : new DelegationTokens(host, zookeeper, { secret, settings: values })
+  const loginsEnd = new AbortController()
+  undo.push(() => loginsEnd.abort())
   const logins = new BrokerLogins(host, {
+    stopped: loginsEnd.signal,
     settings,
     credentials,
     tokens,
@@ -433,6 +436,7 @@ async function startRooms(
           whileOthers: (timeoutMs) => metadata.until(() => !hasOthers(), timeoutMs, host.timers),
         }),
       () => listeners.stop(stopGraceMs),
+      () => loginsEnd.abort(),
       () => slowRequests.close(),
       () => changes.stop(),
       () => authorizer?.stop(),

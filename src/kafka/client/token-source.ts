@@ -1,6 +1,7 @@
 /** Where a client gets its tokens for OAUTHBEARER: from a token service (RFC 6749), from a file, or it makes them itself, for tests. */
 import type { Host } from '../../host/host.ts'
 import type { TlsOptions } from '../../host/http.ts'
+import { Renewal } from './renewal.ts'
 import type { LoginModule } from '../../security/jaas.ts'
 import { parseToken, timeIn, TokenError, unsecuredToken } from '../../security/jwt.ts'
 import { AuthenticationError } from '../../security/sasl.ts'
@@ -8,7 +9,7 @@ import { ConnectionError } from './connection.ts'
 import { LoginSettingError } from './login-setting-error.ts'
 import { tlsFrom } from './tls-settings.ts'
 
-export type TokenHost = Pick<Host, 'clock' | 'disk' | 'http'>
+export type TokenHost = Pick<Host, 'clock' | 'timers' | 'disk' | 'http' | 'logger'>
 interface TokenSourceOptions {
   readonly module: LoginModule
   /** Names the place of the module, for messages. */
@@ -23,8 +24,10 @@ interface Issued {
   readonly at: number
   readonly expiresAt: number
 }
-/** The part of a token's lifetime in which it is used for further logins. */
+/** After this part of a token's lifetime, a login asks for a new one. If none comes quickly, it uses the present one. */
 const usedPart = 0.8
+/** While the present token is valid, a service that failed is left alone for this time. */
+const failurePauseMs = 10_000
 const timeoutMsDefault = 10_000
 
 /** Throws a LoginSettingError for settings that cannot be used. */
@@ -43,7 +46,7 @@ export function tokenSource(options: TokenSourceOptions): () => Promise<string> 
     ? async () => (await host.disk.readFile(decodeURIComponent(new URL(url).pathname))).toString().trim()
     : requestOf(url, options)
   let last: Issued | undefined
-  let asking: Promise<Issued> | undefined
+  let failedAt = Number.NEGATIVE_INFINITY
   const ask = async (): Promise<Issued> => {
     const text = await request()
     const at = host.clock.now()
@@ -51,18 +54,30 @@ export function tokenSource(options: TokenSourceOptions): () => Promise<string> 
       return { text, at, expiresAt: timeIn(parseToken(text), 'exp') ?? at }
     } catch (cause) {
       if (!(cause instanceof TokenError)) throw cause
-      throw new AuthenticationError(`${place(url)} did not issue a token that can be read: ${cause.message}`, { cause })
+      throw new AuthenticationError(`${placeOf(url)} did not issue a token that can be read: ${cause.message}`, { cause })
     }
   }
+  const usable = (part: number): Issued | undefined =>
+    last && host.clock.now() < last.at + (last.expiresAt - last.at) * part ? last : undefined
+  const renewal = new Renewal(host.timers, async () => {
+    try {
+      return (last = await ask())
+    } catch (error) {
+      failedAt = host.clock.monotonic()
+      const because = (error as Error).message
+      if (usable(1))
+        host.logger.named('kafka.client').warn('no new token was issued: the present one stays in use until it expires', { because })
+      throw error
+    }
+  })
   return async () => {
-    if (!last || host.clock.now() >= last.at + (last.expiresAt - last.at) * usedPart)
-      last = await (asking ??= ask().finally(() => (asking = undefined)))
-    return last.text
+    if (usable(1) && !usable(usedPart) && host.clock.monotonic() - failedAt >= failurePauseMs) await renewal.start().briefly
+    return (usable(1) ?? (await renewal.start().result)).text
   }
 }
 
 /** The address without what a URL can contain as a password. */
-function place(url: string): string {
+export function placeOf(url: string): string {
   const { protocol, host, pathname } = new URL(url)
   return `${protocol}//${host}${pathname}`
 }
@@ -70,7 +85,7 @@ function place(url: string): string {
 /** Asks for a token with the client's own name and secret (`client_credentials`). */
 function requestOf(url: string, { module, where, textOf, host }: TokenSourceOptions): () => Promise<string> {
   const [id, secret, scope] = ['clientId', 'clientSecret', 'scope'].map((name) => module.options.get(name))
-  if (!id || !secret) throw new LoginSettingError(`${where} needs clientId="…" and clientSecret="…" for ${place(url)}`)
+  if (!id || !secret) throw new LoginSettingError(`${where} needs clientId="…" and clientSecret="…" for ${placeOf(url)}`)
   const isEncoded = textOf('sasl.oauthbearer.header.urlencode')?.toLowerCase() === 'true'
   const [user, password] = isEncoded ? [encodeURIComponent(id), encodeURIComponent(secret)] : [id, secret]
   const tls = httpTlsOf(module, (path) => host.disk.readFileSync(path))
@@ -90,17 +105,17 @@ function requestOf(url: string, { module, where, textOf, host }: TokenSourceOpti
       tls,
     }
     const answer = await host.http.ask(request).catch((cause: Error) => {
-      throw new ConnectionError(`no answer from the token service ${place(url)}: ${cause.message}`, { cause })
+      throw new ConnectionError(`no answer from the token service ${placeOf(url)}: ${cause.message}`, { cause })
     })
     if (answer.status !== 200)
-      throw new AuthenticationError(`${place(url)} issued no token for the client ${id}: it answered with status ${answer.status}`)
+      throw new AuthenticationError(`${placeOf(url)} issued no token for the client ${id}: it answered with status ${answer.status}`)
     let token: unknown
     try {
       token = (JSON.parse(answer.body.toString()) as { access_token?: unknown }).access_token
     } catch {
       // The next line says what is missing.
     }
-    if (typeof token !== 'string' || token === '') throw new AuthenticationError(`${place(url)} answered without an access_token`)
+    if (typeof token !== 'string' || token === '') throw new AuthenticationError(`${placeOf(url)} answered without an access_token`)
     return token.trim()
   }
 }

@@ -29,6 +29,8 @@ interface BrokerLoginsOptions {
   /** Undefined if there are none. */
   readonly tokens?: DelegationTokens | undefined
   readonly file: LoginFile | undefined
+  /** Ends the work in the background. */
+  readonly stopped: AbortSignal
 }
 
 export class BrokerLogins {
@@ -183,7 +185,8 @@ export class BrokerLogins {
     if (!check) {
       const mechanism = 'OAUTHBEARER'
       const settings = this.#options.settings.ofListener(listener, mechanism)
-      this.#tokenChecks.set(listener, (check = tokenCheck(this.#host, { listener, settings, module: this.#moduleOf(listener, mechanism) })))
+      check = tokenCheck(this.#host, { listener, settings, module: this.#moduleOf(listener, mechanism), stopped: this.#options.stopped })
+      this.#tokenChecks.set(listener, check)
     }
     return check
   }

@@ -9,6 +9,12 @@ import type { BrokerConfig } from '../config/broker-configs.ts'
 import { TokenKeys } from './token-keys.ts'
 
 export type TokenCheck = (token: string) => Promise<TokenVerdict>
+interface TokenCheckOptions {
+  readonly listener: string
+  readonly settings: BrokerConfig
+  readonly module: LoginModule | undefined
+  readonly stopped: AbortSignal
+}
 interface Rules {
   readonly userClaim: string
   readonly scopeClaim: string
@@ -20,14 +26,12 @@ interface Rules {
  * Signed tokens are required if the listener has Apache's class for them, or keys and not the class for unsigned ones. Otherwise, as with
  * Apache, tokens need no signature, and every client chooses its name. Throws a LoginSettingError for settings that cannot be used.
  */
-export function tokenCheck(
-  host: Host,
-  { listener, settings, module }: { listener: string; settings: BrokerConfig; module: LoginModule | undefined },
-): TokenCheck {
+export function tokenCheck(host: Host, options: TokenCheckOptions): TokenCheck {
+  const { listener, settings, module } = options
   const className = settings['sasl.server.callback.handler.class'] ?? ''
   const url = settings['sasl.oauthbearer.jwks.endpoint.url']
   if (className.endsWith('.OAuthBearerValidatorCallbackHandler') || (url !== null && className === ''))
-    return signedTokens(host, { listener, settings, url, module })
+    return signedTokens(host, url, options)
   host.logger.named('kafka.security').warn('this listener accepts unsigned tokens, in which every client chooses its name', {
     listener,
     todo: 'set sasl.oauthbearer.jwks.endpoint.url to check signatures',
@@ -65,10 +69,7 @@ function unsignedTokens(host: Host, module: LoginModule | undefined): TokenCheck
   })
 }
 
-function signedTokens(
-  host: Host,
-  { listener, settings, url, module }: { listener: string; settings: BrokerConfig; url: string | null; module: LoginModule | undefined },
-): TokenCheck {
+function signedTokens(host: Host, url: string | null, { listener, settings, module, stopped }: TokenCheckOptions): TokenCheck {
   if (url === null || !/^(file|https?):/.test(url) || !URL.canParse(url))
     throw new LoginSettingError(
       `the listener ${listener} checks signed tokens: set sasl.oauthbearer.jwks.endpoint.url to the place of the issuer's keys, https://… or file:///…`,
@@ -77,6 +78,8 @@ function signedTokens(
     url,
     refreshMs: settings['sasl.oauthbearer.jwks.endpoint.refresh.ms'],
     pauseMs: settings['sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'],
+    pauseMsMax: settings['sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'],
+    stopped,
     tls: httpTlsOf(module, (path) => host.disk.readFileSync(path)),
   })
   const audiences = settings['sasl.oauthbearer.expected.audience'] ?? []

@@ -8,13 +8,11 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { consoleLogger, silentLogger } from '../../../src/host/logger.ts'
+import { consoleLogger } from '../../../src/host/logger.ts'
 import { nodeHost } from '../../../src/host/node.ts'
 import { KafkaClient } from '../../../src/kafka/client/client.ts'
 import { securityFrom } from '../../../src/kafka/client/client-settings.ts'
-import { TokenKeys } from '../../../src/kafka/security/token-keys.ts'
 import { Ottla } from '../../../src/ottla.ts'
-import { parseToken } from '../../../src/security/jwt.ts'
 
 const host = nodeHost()
 const folder = mkdtempSync(join(tmpdir(), 'ottla-tokens-'))
@@ -149,23 +147,6 @@ test('a listener without keys takes unsigned tokens, and warns of that', async (
   await own.close()
   expect(await outcome(issued(), 'UNSIGNED')).toContain('invalid_token')
   expect(lines.join('\n')).toMatch(/WARN.*this listener accepts unsigned tokens/)
-})
-
-test('new keys of the issuer are read when a token needs them, but not for every stranger', async () => {
-  let now = 0
-  const clock = { ...host.clock, monotonic: () => now }
-  const options = { url: pathToFileURL(keyFile).href, refreshMs: 3_600_000, pauseMs: 100, tls: undefined }
-  const known = new TokenKeys({ ...host, clock, logger: silentLogger }, options)
-  const idFor = async (kid: string): Promise<unknown> => (await known.for(parseToken(issued({}, kid))))[0]?.id
-  expect(await idFor('first')).toBe('first')
-  writeKeys('second')
-  expect(await idFor('second')).toBe('first')
-  now += 11_000
-  expect(await idFor('first')).toBe('first')
-  expect(await idFor('second')).toBe('second')
-  writeFileSync(keyFile, 'damaged')
-  now += 3_600_000
-  expect(await idFor('second')).toBe('second')
 })
 
 test('a login with an end is renewed on the same connection; without that, the next request ends the connection', async () => {

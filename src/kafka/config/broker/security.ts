@@ -147,10 +147,8 @@ export const securityConfigs = {
   'sasl.oauthbearer.token.endpoint.url': text(null, 'URL of the token service.', oauth),
   'sasl.oauthbearer.jwks.endpoint.url': text(null, 'URL of the keys that verify tokens.', oauth),
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': long(3600000, 'How often those keys are read.', oauth),
-  'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms': long(100, 'Delay after a failed attempt.', oauth),
-  'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': long(10000, 'Longest delay after failed attempts.', {
-    ignored: 'the delay does not grow',
-  }),
+  'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms': long(100, 'First delay after a failed attempt.', oauth),
+  'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': long(10000, 'Longest delay after failed attempts.', oauth),
   'sasl.oauthbearer.clock.skew.seconds': int(30, 'Accepted difference between clocks.', oauth),
   'sasl.oauthbearer.expected.audience': list(null, 'Required audience of a token.', oauth),
   'sasl.oauthbearer.expected.issuer': text(null, 'Required issuer of a token.', oauth),
