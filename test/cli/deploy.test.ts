@@ -126,6 +126,8 @@ test('placeholders are left to the broker on its host, except in the settings th
   const faults = (broker: Record<string, string>): string[] => settingFaults(servicesAt({ ...three, broker }, 0))
   expect(faults({ ...providers, 'num.partitions': '${f:/there:count}' })).toEqual([])
   expect(faults({ 'num.partitions': '${f:/there:count}' })).toEqual([expect.stringContaining('no provider has this name')])
+  const variables = { ...providers, 'config.providers.f.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider' }
+  expect(faults({ ...variables, 'broker.rack': '${f:RACK}' })).toEqual([expect.stringContaining('broker.rack reads a variable')])
   expect(faults({ ...providers, 'log.dirs': '${f:/there:dirs}' })).toEqual([expect.stringContaining('ottla deploy needs the value')])
 })
 

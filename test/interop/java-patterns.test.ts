@@ -58,9 +58,10 @@ describeWith(['apache'], "Java's patterns", () => {
   })
 
   test("rules give the users that Apache's broker gives", async () => {
-    const patterns = String.raw`^CN=(?<n>[^,]+).*$ ^CN=(?<n>.*?),OU=(.*?),.*$
-        ^.*[Cc][Nn]=(?<n>[a-zA-Z0-9.]*).*$ (?i)^cn=(?<n>\p{Alnum}+)\b.*
-      ^CN=app\-(?<n>[\w-.]+)(\,.*)?$ ^CN=(?<n>(?:\\.|[^,])++)(,O=.*)? (?<n>.*) (?<n>.*?) ^(?=.*OU=(?<n>[^,]*))CN=([^,]*).* ^CN=(?<n>[^\/,]*)\/(.*)
+    const patterns = String.raw`^CN=(?<n>[^,]+).*$ ^CN=(?<n>.*?),OU=(.*?),.*$ ^.*[Cc][Nn]=(?<n>[a-zA-Z0-9.]*).*$
+      (?i)^cn=(?<n>\p{Alnum}+)\b.*
+      ^CN=app\-(?<n>[\w-.]+)(\,.*)?$ ^CN=(?<n>(?:\\.|[^,])++)(,O=.*)? (?<n>.*) (?<n>.*?)
+      ^(?=.*OU=(?<n>[^,]*))CN=([^,]*).* ^CN=(?<n>[^\/,]*)\/(.*)
       (?iu)cn=(?<n>\p{L}+)\h*(?-i:M)?.* \QCN=\E(?<n>[\p{Print}&&[^,@]]+)(?:@([^,]+))?.*`.split(/\s+/)
     const rules = patterns.flatMap((pattern) =>
       ['${n}/', '$1@$2/L', '$1-$9/U', '$12\\/\\$1/', '$0/ , DEFAULT', '/,,RULE:.+/other/,', '$1/X'].map(

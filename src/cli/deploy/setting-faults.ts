@@ -23,7 +23,11 @@ const keysOfTheLayout: readonly string[] = ['broker.id', 'node.id', 'log.dir', '
 
 function brokerFaults(config: string): string[] {
   const entries = parseProperties(config)
+  const classOf = (provider: string): string => entries.findLast(({ key }) => key === `config.providers.${provider}.class`)?.value ?? ''
   return [
+    ...entries
+      .filter(({ value }) => placeholdersIn(value).some(({ provider }) => classOf(provider).includes('.EnvVarConfigProvider')))
+      .map(({ key }) => `${key} reads a variable, and the service that ottla deploy installs does not have it. Use a FileConfigProvider`),
     ...entries
       .filter(({ key, value }) => keysOfTheLayout.includes(key) && placeholdersIn(value).length > 0)
       .map(({ key, value }) => `${key}=${value} has a placeholder, and ottla deploy needs the value. Write the value itself`),
