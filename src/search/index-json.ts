@@ -43,6 +43,7 @@ export function indexOf(text: string, tools: IndexTools, storage: IndexStorage):
   if (stored.version !== formatVersion) throw new Error(`${fileName} has format ${stored.version}, this release reads ${formatVersion}`)
   const { name, createdMs, settings } = stored
   const index = new Index({ name, uuid: basename(storage.folder), createdMs, settings, tools, storage })
+  index.analyzers.isStored = true
   index.restoreMapping(stored.mapping)
   for (const [alias, options] of stored.aliases) index.aliases.set(alias, options)
   index.isClosed = stored.isClosed

@@ -54,7 +54,10 @@ test("a stored index with a pattern in JavaScript's syntax opens, and a new one 
     settings: { analysis: { analyzer: { own: { type: 'pattern', pattern } } } },
     mappings: { properties: { text: { type: 'text', analyzer: 'own' } } },
   })
-  expect((await server.call('PUT', '/old', index('\\p{Punctuation}'))).status).toBe(400)
+  expect((await server.call('PUT', '/old', index('\\p{Punctuation}'))).body).toMatchObject({
+    status: 400,
+    error: { reason: expect.stringContaining('the property \\p{Punctuation} is unknown') },
+  })
   await server.call('PUT', '/old', index('\\p{Punct}'))
   await server.call('PUT', '/old/_doc/1', { text: 'a,b' })
   await server.stop()

@@ -66,11 +66,13 @@ export class Analyzers {
     this.#known.clear()
     this.#normalizers.clear()
   }
+  /** Throws for an analyzer of the settings that cannot be made, because only that error names the reason. */
   has(name: string): boolean {
     try {
       this.get(name)
       return true
-    } catch {
+    } catch (error) {
+      if (this.#settings.analyzer?.[name] && !this.isStored) throw error
       return false
     }
   }
