@@ -191,6 +191,8 @@ export interface Network {
   connect(to: { host: string; port: number; timeoutMs?: number; room?: () => Uint8Array; tls?: TlsOptions }): Promise<Connection>
   /** All addresses of a host name. */
   resolve(host: string): Promise<string[]>
+  /** The name that the resolver has for an address, if that name has the address in turn. */
+  nameOf(address: string): Promise<string | undefined>
   /** This machine's host name, for a registration that configures none. */
   hostName(): string
 }

@@ -2,6 +2,7 @@
 import { Agent, request as plainRequest } from 'node:http'
 import { Agent as SecureAgent, request as secureRequest } from 'node:https'
 import type { HttpClient, HttpRequest, HttpResponse } from './http.ts'
+import { nameErrorOf } from './node-tls.ts'
 
 /** The response to a bulk request can be as large as the request, which is 20 MB. */
 const bodyBytesMax = 256 * 1024 * 1024
@@ -22,7 +23,9 @@ export function nodeHttpClient(): HttpClient {
             headers: { ...length, ...headers },
             ...(isSecure && tls && { ca: tls.authorities, cert: tls.certificate, key: tls.key, passphrase: tls.passphrase }),
             ...(isSecure && tls?.verifies === false && { rejectUnauthorized: false }),
-            ...(isSecure && tls?.checksName === false && { checkServerIdentity: () => undefined }),
+            // Every trusted certificate ends a chain, as in Java and Go.
+            ...(isSecure && tls?.authorities !== undefined && { allowPartialTrustChain: true }),
+            ...(isSecure && { checkServerIdentity: tls?.checksName === false ? () => undefined : nameErrorOf }),
           },
           (answer) => {
             const chunks: Buffer[] = []

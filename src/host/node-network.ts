@@ -1,5 +1,4 @@
 /** TCP connections and names on Node. */
-import { lookup } from 'node:dns/promises'
 import { writeSync } from 'node:fs'
 import { createServer, Socket, type Server } from 'node:net'
 import { hostname } from 'node:os'
@@ -7,6 +6,7 @@ import { TLSSocket } from 'node:tls'
 import type { Connection, FileRange, ListenerSocket, Network } from './host.ts'
 import { BusyReads, BusySockets } from './node-busy-reads.ts'
 import { firstRoom, readingDirectly, readingInto, takenOver, type DirectReads } from './node-direct-reads.ts'
+import { addressesOf, nameOf } from './node-names.ts'
 import { RangeWrites } from './node-range-writes.ts'
 import { connectSecurely, secureServer, undecidedServer } from './node-tls.ts'
 import { TlsWrites } from './node-tls-writes.ts'
@@ -186,9 +186,11 @@ export const nodeNetwork: Network = {
         socket.on('error', () => {})
         accepted(socket, direct && reads)
       })
+    // Java's clients try only the IPv4 address of a name that has both kinds, as localhost often does.
+    const address = host ? (await addressesOf(host))[0] : undefined
     await new Promise<void>((done, failed) => {
       server.once('error', failed)
-      server.listen({ host: host || undefined, port, backlog }, () => {
+      server.listen({ host: address, port, backlog }, () => {
         server.off('error', failed)
         done()
       })
@@ -228,8 +230,7 @@ export const nodeNetwork: Network = {
       })
     })
   },
-  async resolve(host) {
-    return (await lookup(host, { all: true })).map(({ address }) => address)
-  },
+  resolve: addressesOf,
+  nameOf,
   hostName: () => hostname(),
 }

@@ -1,9 +1,20 @@
 /** TLS connections on Node. */
+import { X509Certificate } from 'node:crypto'
 import { createServer as createPlainServer, isIP, type Server as PlainServer, type Socket } from 'node:net'
-import { connect, createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls'
+import {
+  checkServerIdentity,
+  connect,
+  createServer,
+  type PeerCertificate,
+  type SecureContextOptions,
+  type Server,
+  type TLSSocket,
+} from 'node:tls'
+import { isForHost } from './certificate-names.ts'
 import type { ListenerTls, TlsOptions } from './host.ts'
-import { isSignedByNamesake } from './namesakes.ts'
+import { nameOf } from './node-names.ts'
 import { alertRefusedClients, alerts } from './tls-alerts.ts'
+import { asAnchors, certificatesInPem, isTrustedDespite } from './trust.ts'
 
 /** A client that has not finished its handshake after this time is disconnected. */
 const handshakeMsMax = 30_000
@@ -15,7 +26,7 @@ const refusedMsMax = 100
 const contextOf = ({ key, chain, trusted, minVersion, maxVersion, ciphers }: TlsOptions): SecureContextOptions => ({
   key,
   cert: chain,
-  ca: trusted && [...trusted],
+  ca: trusted?.map(asAnchors),
   minVersion,
   maxVersion,
   ciphers,
@@ -27,7 +38,7 @@ export function secureServer(
   accept: (socket: Socket) => void,
 ): { server: Server; renew: (options: TlsOptions) => void; dropUnfinished: () => void } {
   const { clientCertificate } = options
-  let trusted = options.trusted ?? []
+  let trusted = certificatesInPem(options.trusted ?? [])
   const server = createServer({
     ...contextOf(options),
     requestCert: clientCertificate !== 'none',
@@ -47,7 +58,7 @@ export function secureServer(
   if (clientCertificate !== 'none')
     alertRefusedClients(server, {
       alertFor(socket) {
-        const error = earlyErrorOf(socket)
+        const error = verifyErrorOf(socket)?.code
         if (!error || refusalOf(socket, error, clientCertificate, trusted) === undefined) return undefined
         return hasCertificate(socket) ? alerts.certificateUnknown : alerts.badCertificate
       },
@@ -74,7 +85,7 @@ export function secureServer(
     server,
     renew(next) {
       server.setSecureContext(contextOf(next))
-      trusted = next.trusted ?? []
+      trusted = certificatesInPem(next.trusted ?? [])
     },
     dropUnfinished() {
       for (const socket of unfinished.values()) socket.destroy()
@@ -94,21 +105,21 @@ function beginLater(server: Server, delayMs: number): void {
 function destroyAfterError(socket: Socket): void {
   socket.on('error', () => socket.destroy())
 }
-/** What OpenSSL says of the certificate before the handshake has ended. If this version of Node does not tell, there is no alert. */
-function earlyErrorOf(socket: TLSSocket): string | undefined {
-  const { _handle: handle } = socket as unknown as { _handle?: { verifyError?: () => { code?: string } | null } }
-  return handle?.verifyError?.()?.code
+/** What OpenSSL says of the certificate, also before the handshake has ended. If this version of Node does not tell, there is no alert. */
+function verifyErrorOf(socket: TLSSocket): NodeJS.ErrnoException | undefined {
+  const { _handle: handle } = socket as unknown as { _handle?: { verifyError?: () => NodeJS.ErrnoException | null } }
+  return handle?.verifyError?.() ?? undefined
 }
 /** Why a client may not connect, or undefined. `error` is what OpenSSL says of its certificate. */
 function refusalOf(
   socket: TLSSocket,
   error: string | undefined,
   wanted: TlsOptions['clientCertificate'],
-  trusted: readonly string[],
+  trusted: readonly X509Certificate[],
 ): string | undefined {
   if (wanted === 'none') return undefined
   if (!hasCertificate(socket)) return wanted === 'required' ? 'the client has shown no certificate' : undefined
-  if (error === undefined || isSignedByNamesake(socket, error, trusted)) return undefined
+  if (error === undefined || isTrustedDespite(error, peerOf(socket), 'client', trusted)) return undefined
   return `the client's certificate is not trusted: ${error}`
 }
 /**
@@ -143,6 +154,7 @@ export function undecidedServer(secure: Server, accept: (socket: Socket) => void
   }
 }
 const hasCertificate = (socket: TLSSocket): boolean => Object.keys(socket.getPeerCertificate() ?? {}).length > 0
+const peerOf = (socket: TLSSocket): X509Certificate => new X509Certificate(socket.getPeerCertificate().raw)
 const addressOf = ({ remoteAddress = '', remotePort = 0 }: Socket): string => `${remoteAddress}:${remotePort}`
 
 /** Resolves when the server's certificate has been accepted. `more`: further options of Node's socket. */
@@ -158,23 +170,40 @@ export function connectSecurely(
       port,
       // An address is no server name (RFC 6066).
       ...(isIP(host) === 0 && { servername: host }),
-      ...(!tls.checksName && { checkServerIdentity: () => undefined }),
-      ...(tls.verifies === false && { rejectUnauthorized: false }),
+      // `checkServer` decides, before anything is written.
+      rejectUnauthorized: false,
+      checkServerIdentity: () => undefined,
     })
-    const timer = setTimeout(() => {
-      socket.destroy()
-      failed(Object.assign(new Error(`${host}:${port} did not finish the TLS handshake within ${timeoutMs} ms`), { code: 'ETIMEDOUT' }))
-    }, timeoutMs)
     const refuse = (error: Error): void => {
       clearTimeout(timer)
+      socket.destroy()
       failed(error)
     }
-    socket.once('error', refuse)
+    const timer = setTimeout(() => {
+      refuse(Object.assign(new Error(`${host}:${port} did not finish the TLS handshake within ${timeoutMs} ms`), { code: 'ETIMEDOUT' }))
+    }, timeoutMs)
+    socket.on('error', refuse)
     socket.once('secureConnect', () => {
-      clearTimeout(timer)
-      socket.off('error', refuse)
-      destroyAfterError(socket)
-      done(socket)
+      checkServer(socket, host, tls).then(() => {
+        clearTimeout(timer)
+        done(socket)
+      }, refuse)
     })
   })
 }
+/** Rejects with Node's error for a certificate that is not trusted, or is for another host. */
+async function checkServer(socket: TLSSocket, host: string, tls: TlsOptions): Promise<void> {
+  if (tls.verifies === false) return
+  if (!socket.authorized) {
+    const code = String(socket.authorizationError)
+    if (!hasCertificate(socket) || !isTrustedDespite(code, peerOf(socket), 'server', certificatesInPem(tls.trusted ?? [])))
+      throw verifyErrorOf(socket) ?? Object.assign(new Error(code), { code })
+  }
+  const shown = socket.getPeerCertificate()
+  const error = tls.checksName ? nameErrorOf(host, shown) : undefined
+  if (!error) return
+  const alias = tls.acceptsAliases ? (isIP(host) === 0 ? socket.remoteAddress : await nameOf(host)) : undefined
+  if (alias === undefined || nameErrorOf(alias, shown)) throw error
+}
+export const nameErrorOf = (host: string, shown: PeerCertificate): Error | undefined =>
+  isForHost(new X509Certificate(shown.raw), host) ? undefined : checkServerIdentity(host, shown)

@@ -5,7 +5,7 @@ export interface TlsOptions {
   /** The own private key and the chain of certificates, in PEM. */
   readonly key: string | undefined
   readonly chain: string | undefined
-  /** Certificates in PEM that the other side's must come from. Default: the well-known authorities. */
+  /** Certificates in PEM. The other side's must be one of them, or come from one. Default: the well-known authorities. */
   readonly trusted: readonly string[] | undefined
   readonly minVersion: 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
   readonly maxVersion: 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
@@ -15,6 +15,8 @@ export interface TlsOptions {
   readonly clientCertificate: 'none' | 'requested' | 'required'
   /** For a client: whether the server's certificate must be for the name that it connects to. */
   readonly checksName: boolean
+  /** For a client: the certificate may also be for the address of that name, or for the name of an address. ZooKeeper checks so. */
+  readonly acceptsAliases?: boolean
   /** For a client: false accepts any certificate. */
   readonly verifies?: boolean
 }

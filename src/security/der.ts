@@ -51,5 +51,13 @@ export function oidOf({ content }: DerValue): string {
   const root = Math.min(2, Math.floor(first / 40))
   return [root, first - 40 * root, ...rest].join('.')
 }
-export const integerOf = ({ content }: DerValue): number =>
+const integerOf = ({ content }: DerValue): number =>
   content.length > 0 && content.length <= 6 ? content.readUIntBE(0, content.length) : Number.NaN
+
+const iterationsMax = 10_000_000
+/** The number of rounds that derive a key from a password. Default: 1. */
+export function iterationsOf(value: DerValue | undefined): number {
+  const iterations = value ? integerOf(value) : 1
+  if (iterations > 0 && iterations <= iterationsMax) return iterations
+  throw new StoreError(`it is damaged: it asks for ${iterations} iterations`)
+}

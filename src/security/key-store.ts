@@ -1,4 +1,4 @@
-/** Private keys and trusted certificates in PEM, PKCS#12 and JKS. The format is recognised by the content, as Java does. */
+/** Private keys and trusted certificates in PEM, PKCS#12, JKS and JCEKS. The format is recognised by the content, as Java does. */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { isJks, readJks } from './jks.ts'
 import { readPkcs12 } from './pkcs12.ts'
@@ -19,21 +19,21 @@ interface Passwords {
 /** The key and its certificates. */
 export function readIdentity(bytes: Buffer, { password, keyPassword = password }: Passwords): TlsIdentity {
   if (isPem(bytes)) return identityIn(bytes.toString(), keyPassword ?? password)
-  const { keys, certificates } = contentOf(bytes, { password, keyPassword })
+  const { keys, certificates } = contentOf(bytes, password)
   if (keys.length === 0) throw new StoreError('it has no private key')
-  const all = certificates.map(({ der }) => certificateOf(der))
+  // An older certificate of the same key may be among the trusted ones.
+  const ownFirst = certificates.toSorted((one, other) => Number(other.role === 'own') - Number(one.role === 'own'))
   return identityOf(
-    keys.map((key) => createPrivateKey({ key, format: 'der', type: 'pkcs8' })),
-    all,
+    keys.map((open) => intact(() => createPrivateKey({ key: open(keyPassword ?? password ?? ''), format: 'der', type: 'pkcs8' }))),
+    ownFirst.map(({ der }) => certificateOf(der)),
   )
 }
-/** The certificates to trust, in PEM. */
-export function readTrusted(bytes: Buffer, { password }: Passwords): string[] {
+/** The certificates to trust, in PEM. As in Java, the certificate of a key in the store is trusted, and the rest of its chain is not. */
+export function readTrusted(bytes: Buffer, { password }: Pick<Passwords, 'password'>): string[] {
   if (isPem(bytes)) return certificatesIn(bytes.toString()).map(String)
-  const { certificates } = contentOf(bytes, { password })
-  const trusted = certificates.map(({ der, isTrusted }) => ({ isTrusted, certificate: certificateOf(der) }))
-  // The certificate of a key in the store counts as well. It can only be the beginning of a chain if it signed itself.
-  const chosen = trusted.filter(({ isTrusted, certificate }) => isTrusted || (trusted.length === 1 && isSelfSigned(certificate)))
+  const all = contentOf(bytes, password).certificates.map(({ der, role }) => ({ role, certificate: certificateOf(der) }))
+  // openssl does not mark a certificate as trusted. A root that is alone in its store can have no other purpose.
+  const chosen = all.filter(({ role, certificate }) => role !== 'signer' || (all.length === 1 && isSelfSigned(certificate)))
   if (chosen.length === 0)
     throw new StoreError('it has no trusted certificate. Import one with keytool -importcert -alias ca -file ca.pem -keystore STORE')
   return chosen.map(({ certificate }) => certificate.toString())
@@ -41,16 +41,18 @@ export function readTrusted(bytes: Buffer, { password }: Passwords): string[] {
 
 const isPem = (bytes: Buffer): boolean => bytes.includes('-----BEGIN ')
 
-function contentOf(bytes: Buffer, { password, keyPassword = password }: Passwords): StoreContent {
-  const passwords = { password: password ?? '', keyPassword: keyPassword ?? password ?? '' }
+function contentOf(bytes: Buffer, password: string | null): StoreContent {
+  if (isJks(bytes)) return intact(() => readJks(bytes, password))
+  if (bytes[0] === 0x30) return intact(() => readPkcs12(bytes, password))
+  throw new StoreError('it is neither PEM nor PKCS#12 nor JKS')
+}
+function intact<T>(read: () => T): T {
   try {
-    if (isJks(bytes)) return readJks(bytes, passwords)
-    if (bytes[0] === 0x30) return readPkcs12(bytes, passwords)
+    return read()
   } catch (cause) {
     if (cause instanceof StoreError) throw cause
     throw new StoreError('it is damaged', { cause })
   }
-  throw new StoreError('it is neither PEM nor PKCS#12 nor JKS')
 }
 
 function identityIn(text: string, password: string | null): TlsIdentity {

@@ -2,9 +2,9 @@
  * PKCS#12 (RFC 7292): private keys and certificates under a password, as keytool and openssl write them.
  */
 import { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
-import { derValues, integerOf, oidOf, part, partsOf, type DerValue } from './der.ts'
+import { derValues, iterationsOf, oidOf, part, partsOf, type DerValue } from './der.ts'
 import { decryptRc2 } from './rc2.ts'
-import { StoreError, type StoreContent } from './store-content.ts'
+import { StoreError, type StoreContent, type StoredCertificate } from './store-content.ts'
 
 const oids = {
   data: '1.2.840.113549.1.7.1',
@@ -13,6 +13,9 @@ const oids = {
   shroudedKeyBag: '1.2.840.113549.1.12.10.1.2',
   certBag: '1.2.840.113549.1.12.10.1.3',
   pbes2: '1.2.840.113549.1.5.13',
+  /** A key and its certificate have the same values in these attributes. */
+  localKeyId: '1.2.840.113549.1.9.21',
+  friendlyName: '1.2.840.113549.1.9.20',
   /** keytool marks the certificates with it that were imported to be trusted. */
   trusted: '2.16.840.1.113894.746875.1.1',
 } as const
@@ -38,52 +41,63 @@ const oldCiphers: Readonly<Record<string, { name: string; keySize: number }>> = 
   '1.2.840.113549.1.12.1.5': { name: 'rc2', keySize: 16 },
   '1.2.840.113549.1.12.1.6': { name: 'rc2', keySize: 5 },
 }
-const iterationsMax = 10_000_000
 
-export function readPkcs12(bytes: Buffer, { password, keyPassword }: { password: string; keyPassword: string }): StoreContent {
+interface Bag {
+  readonly kind: string
+  readonly value: DerValue
+  readonly attributes: ReadonlyMap<string, Buffer>
+}
+
+/** Without a password, Java reads what is not encrypted, and leaves the check sum unchecked. */
+export function readPkcs12(bytes: Buffer, password: string | null): StoreContent {
   const [, authSafe, mac] = partsOf(part({ tag: 0, content: bytes, whole: bytes }, 0))
   const safe = part(authSafe, 1, 0).content
-  if (mac) checkMac(mac, safe, password)
-  const content = { keys: [] as Buffer[], certificates: [] as { der: Buffer; isTrusted: boolean }[] }
-  for (const info of partsOf(part({ tag: 0, content: safe, whole: safe }, 0))) {
+  const isOpen = !mac || fitsMac(mac, safe, password ?? '')
+  if (!isOpen && password !== null) throw new StoreError('the password is wrong, or it is damaged')
+  const bags = partsOf(part({ tag: 0, content: safe, whole: safe }, 0)).flatMap((info) => {
     const kind = oidOf(part(info, 0))
-    let bags: Buffer
-    if (kind === oids.data) bags = part(info, 1, 0).content
-    else if (kind === oids.encryptedData) {
-      const [, algorithm, encrypted] = partsOf(part(info, 1, 0, 1))
-      bags = decrypt(algorithm, encrypted.content, password)
-    } else throw new StoreError(`a part of it is protected in a way that is not supported (${kind})`)
-    for (const bag of partsOf(derValues(bags)[0])) readBag(bag, content, keyPassword)
+    if (kind === oids.data) return bagsIn(part(info, 1, 0).content)
+    if (kind !== oids.encryptedData) throw new StoreError(`a part of it is protected in a way that is not supported (${kind})`)
+    if (!isOpen) throw new StoreError('its certificates are encrypted, and no password is set')
+    const [, algorithm, encrypted] = partsOf(part(info, 1, 0, 1))
+    return bagsIn(decrypt(algorithm, encrypted.content, password ?? ''))
+  })
+  const keys = bags.filter(({ kind }) => kind === oids.keyBag || kind === oids.shroudedKeyBag)
+  const certificates = bags.filter(({ kind }) => kind === oids.certBag)
+  const sharing = (attribute: string, key: Bag): Bag | undefined => {
+    const wanted = key.attributes.get(attribute)
+    return wanted && certificates.find(({ attributes }) => attributes.get(attribute)?.equals(wanted))
   }
-  return content
+  const own = new Set(keys.map((key) => sharing(oids.localKeyId, key) ?? sharing(oids.friendlyName, key)))
+  const roleOf = (bag: Bag): StoredCertificate['role'] => (bag.attributes.has(oids.trusted) ? 'trusted' : own.has(bag) ? 'own' : 'signer')
+  return {
+    keys: keys.map(
+      ({ kind, value }) =>
+        (keyPassword) =>
+          kind === oids.keyBag ? value.whole : decrypt(part(value, 0), part(value, 1).content, keyPassword),
+    ),
+    certificates: certificates.map((bag) => ({ der: part(bag.value, 1, 0).content, role: roleOf(bag) })),
+  }
 }
 
-function readBag(
-  bag: DerValue,
-  { keys, certificates }: { keys: Buffer[]; certificates: { der: Buffer; isTrusted: boolean }[] },
-  password: string,
-): void {
-  const kind = oidOf(part(bag, 0))
-  const value = part(bag, 1, 0)
-  if (kind === oids.keyBag) keys.push(value.whole)
-  if (kind === oids.shroudedKeyBag) keys.push(decrypt(part(value, 0), part(value, 1).content, password))
-  if (kind === oids.certBag) {
+const bagsIn = (bytes: Buffer): Bag[] =>
+  partsOf(derValues(bytes)[0]).map((bag) => {
     const attributes = partsOf(bag)[2]
-    const isTrusted = attributes !== undefined && partsOf(attributes).some((attribute) => oidOf(part(attribute, 0)) === oids.trusted)
-    certificates.push({ der: part(value, 1, 0).content, isTrusted })
-  }
-}
+    return {
+      kind: oidOf(part(bag, 0)),
+      value: part(bag, 1, 0),
+      attributes: new Map((attributes ? partsOf(attributes) : []).map((each) => [oidOf(part(each, 0)), part(each, 1).content])),
+    }
+  })
 
-function checkMac(mac: DerValue, safe: Buffer, password: string): void {
+function fitsMac(mac: DerValue, safe: Buffer, password: string): boolean {
   const [info, salt, iterations] = partsOf(mac)
   const digest = digests[oidOf(part(info, 0, 0))]
   if (!digest) throw new StoreError('its check sum has a digest that is not supported')
   const expected = part(info, 1).content
-  const count = iterations ? integerOf(iterations) : 1
-  const key = deriveKey({ digest, purpose: 3, password, salt: salt.content, iterations: count, size: expected.length })
+  const key = deriveKey({ digest, purpose: 3, password, salt: salt.content, iterations: iterationsOf(iterations), size: expected.length })
   const actual = createHmac(digest, key).update(safe).digest()
-  if (actual.length !== expected.length || !timingSafeEqual(actual, expected))
-    throw new StoreError('the password is wrong, or it is damaged')
+  return actual.length === expected.length && timingSafeEqual(actual, expected)
 }
 
 function decrypt(algorithm: DerValue, data: Buffer, password: string): Buffer {
@@ -96,14 +110,14 @@ function decrypt(algorithm: DerValue, data: Buffer, password: string): Buffer {
     const digest = pseudoRandom ? digests[oidOf(part(pseudoRandom, 0))] : 'sha1'
     const found = ciphers[oidOf(part(encryption, 0))]
     if (!digest || !found) throw new StoreError('it is encrypted in a way that is not supported')
-    const key = pbkdf2Sync(password, salt.content, checked(integerOf(iterations)), found.keySize, digest)
+    const key = pbkdf2Sync(password, salt.content, iterationsOf(iterations), found.keySize, digest)
     cipher = { name: found.name, key, iv: part(encryption, 1).content }
   } else {
     const old = oldCiphers[kind]
     if (!old) throw new StoreError('it is encrypted in a way that is not supported')
     const [salt, iterations] = partsOf(part(algorithm, 1))
     const derive = (purpose: number, size: number): Buffer =>
-      deriveKey({ digest: 'sha1', purpose, password, salt: salt.content, iterations: integerOf(iterations), size })
+      deriveKey({ digest: 'sha1', purpose, password, salt: salt.content, iterations: iterationsOf(iterations), size })
     cipher = { name: old.name, key: derive(1, old.keySize), iv: derive(2, 8) }
     if (old.name === 'rc2') return decryptRc2(data, cipher.key, cipher.iv)
   }
@@ -113,10 +127,6 @@ function decrypt(algorithm: DerValue, data: Buffer, password: string): Buffer {
   } catch (cause) {
     throw new StoreError('the password of the key is wrong, or it is damaged', { cause })
   }
-}
-function checked(iterations: number): number {
-  if (iterations > 0 && iterations <= iterationsMax) return iterations
-  throw new StoreError(`it is damaged: it asks for ${iterations} iterations`)
 }
 
 /** The key derivation of PKCS#12 (RFC 7292, appendix B.2). */
@@ -145,7 +155,7 @@ function deriveKey({
   const result: Buffer[] = []
   for (let made = 0; made < size;) {
     let hash = createHash(digest).update(Buffer.alloc(blockSize, purpose)).update(input).digest()
-    for (let round = 1; round < checked(iterations); round++) hash = createHash(digest).update(hash).digest()
+    for (let round = 1; round < iterations; round++) hash = createHash(digest).update(hash).digest()
     result.push(hash)
     made += hash.length
     const addend = repeated(hash).subarray(0, blockSize)

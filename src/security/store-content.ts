@@ -5,7 +5,12 @@ export class StoreError extends Error {
   override readonly name = 'StoreError'
 }
 export interface StoreContent {
-  /** PKCS#8 in DER. */
-  readonly keys: readonly Buffer[]
-  readonly certificates: readonly { readonly der: Buffer; readonly isTrusted: boolean }[]
+  /** Each function decrypts one key, to PKCS#8 in DER. A trust store is read without them. */
+  readonly keys: readonly ((password: string) => Buffer)[]
+  readonly certificates: readonly StoredCertificate[]
+}
+export interface StoredCertificate {
+  readonly der: Buffer
+  /** `trusted`: imported as an entry of its own. `own`: the certificate of a key. `signer`: further up in the chain of a key. */
+  readonly role: 'trusted' | 'own' | 'signer'
 }

@@ -143,6 +143,7 @@ export class Machine implements Station {
         listen: async ({ host, port }, accept) => this.#network.listen(this, life, port, host, accept),
         connect: (to) => this.#network.connect(this, life, to),
         resolve: async (host) => [this.#network.station(host)?.address ?? host],
+        nameOf: async () => undefined,
         hostName: () => this.name,
       },
       http: { ask: () => Promise.reject(new Error('simulated machines have no web services')), close: () => {} },

@@ -43,7 +43,16 @@ test('every file belongs to a room of the table', () => {
 })
 
 const groundRooms: readonly (string | undefined)[] = ['wire', 'text', 'host']
-const interfacesOfHost = ['host.ts', 'http.ts', 'logger.ts', 'logger-levels.ts', 'seldom.ts', 'few-lines.ts'].map((file) => `host/${file}`)
+const interfacesOfHost = [
+  'host.ts',
+  'http.ts',
+  'logger.ts',
+  'logger-levels.ts',
+  'seldom.ts',
+  'few-lines.ts',
+  'trust.ts',
+  'certificate-names.ts',
+].map((file) => `host/${file}`)
 test('imports use only the doors in the table', () => {
   const broken: string[] = []
   for (const path of files) {

@@ -135,6 +135,18 @@ test('from one processor to another over HTTPS, and from a server of lines', asy
   lines.close()
 })
 
+test('inputs and outputs take key stores and trust stores of Java', async () => {
+  const [at, source] = [await port(), await port()]
+  const keyStore = (name: string): string => `ssl_keystore_path => "${store(name)}" ssl_keystore_password => "${password}"`
+  const receiver = start(
+    `input { http { host => "127.0.0.1" port => ${at} ssl_enabled => true ${keyStore('server.p12')} ssl_client_authentication => required ssl_truststore_path => "${store('trust.jks')}" } }`,
+  )
+  const output = `output { http { url => "https://127.0.0.1:${at}" http_method => post ${keyStore('client.p12')} truststore => "${store('server.jks')}" truststore_password => "${password}" truststore_type => JKS } }`
+  start(`input { beats { host => "127.0.0.1" port => ${source} } } ${output}`)
+  expect(await shipped(`output.logstash: {hosts: ['127.0.0.1:${source}']}`)).toBe('accepted')
+  expect(await receiver.arrival(1)).toMatchObject([{ message: 'tea' }])
+})
+
 test('settings that would protect nothing are refused', async () => {
   await expect(shipped(kafkaOutput('username: alice'))).rejects.toThrow('password is missing')
   await expect(shipped(kafkaOutput('kerberos: {service_name: kafka}'))).rejects.toThrow('output.kafka.kerberos is not supported')
@@ -151,7 +163,7 @@ test('settings that would protect nothing are refused', async () => {
     ['beats { port => 0 ssl_enabled => true }', 'needs ssl_certificate and ssl_key'],
     ['http { port => 0 ssl_enabled => true }', 'needs ssl_certificate and ssl_key'],
     ['tcp { port => 1 mode => client ssl_certificate_authorities => ["/ca.pem"] }', 'has no effect without ssl_enabled => true'],
-    ['tcp { port => 1 mode => client ssl_enabled => true ssl_keystore_path => "/a.jks" }', 'ssl_keystore_path is not supported yet'],
+    ['tcp { port => 1 mode => client ssl_enabled => true ssl_keystore_path => "/a.jks" }', 'ssl_keystore_path cannot be used'],
   ])
     expect(() => start(`input { ${settings} }`)).toThrow(reason)
 })

@@ -2,8 +2,10 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readIdentity, readTrusted } from '../../src/security/key-store.ts'
+import { StoreError } from '../../src/security/store-content.ts'
 import { ciphersOf, versionsOf } from '../../src/security/tls.ts'
 
 const store = (name: string): Buffer => readFileSync(join(import.meta.dirname, 'stores', name))
@@ -20,6 +22,7 @@ test.each([
   ['old.p12', { password }],
   ['server-rc2.p12', { password }],
   ['server.jks', { password, keyPassword: 'other-hush' }],
+  ['server.jceks', { password, keyPassword: 'other-hush' }],
 ])('%s has the key and its chain', (name, passwords) => {
   const { key, chain } = readIdentity(store(name), passwords)
   expect(key).toBe(plain.key)
@@ -30,11 +33,49 @@ test.each(['ca.pem', 'trust.p12', 'trust.jks'])('%s has the trusted authority', 
   expect(readTrusted(store(name), { password }).map((pem) => namesIn(pem)[0])).toEqual(['CN=Test authority'])
 })
 
+const trustedIn = (name: string, given: string | null): string[] =>
+  readTrusted(store(name), { password: given })
+    .map((pem) => namesIn(pem)[0])
+    .sort()
+
+test('a trust store needs no password unless its certificates are encrypted, and a wrong one is refused', () => {
+  for (const name of ['trust.jks', 'trust-plain.p12']) {
+    expect(trustedIn(name, null)).toEqual(['CN=Test authority'])
+    expect(() => trustedIn(name, 'wrong')).toThrow('the password is wrong')
+  }
+  expect(() => trustedIn('trust.p12', null)).toThrow('its certificates are encrypted, and no password is set')
+})
+
+test('a trust store may hold a key with another password', () => {
+  for (const given of [password, null]) expect(trustedIn('with-key.jks', given)).toEqual(['CN=Test authority', 'CN=localhost'])
+})
+
+test.each(['server.p12', 'server-3des.p12', 'server.jks', 'server.jceks'])(
+  'the key store %s trusts its own certificate, and not the signer in its chain',
+  (name) => {
+    expect(trustedIn(name, password)).toEqual(['CN=localhost'])
+  },
+)
+
+test('a damaged store without a check of its sum gives certificates or a StoreError', () => {
+  const whole = store('with-key.jks')
+  fc.assert(
+    fc.property(fc.nat(whole.length - 1), fc.nat(255), (at, byte) => {
+      try {
+        expect(readTrusted(Buffer.from(whole).fill(byte, at, at + 1), { password: null })).not.toEqual([])
+      } catch (error) {
+        expect(error).toBeInstanceOf(StoreError)
+      }
+    }),
+  )
+})
+
 test('an unreadable store is refused with the reason, and never with a password', () => {
   for (const [name, passwords, words] of [
     ['server.p12', { password: 'wrong' }, 'the password is wrong'],
     ['server.jks', { password: 'wrong' }, 'the password is wrong'],
     ['server.jks', { password }, 'the password of the key is wrong'],
+    ['server.jceks', { password, keyPassword: 'wrong' }, 'the password of the key is wrong'],
     ['server-locked.pem', { password: null }, 'the password is missing or wrong'],
     ['ca.pem', { password: null }, 'no private key'],
     ['trust.p12', { password }, 'no private key'],
@@ -42,9 +83,6 @@ test('an unreadable store is refused with the reason, and never with a password'
     expect(() => readIdentity(store(name), passwords), name).toThrow(words)
     expect(() => readIdentity(store(name), passwords), name).not.toThrow('hush')
   }
-  expect(() => readTrusted(store('server.p12'), { password }), 'the certificates of a key are not trusted').toThrow(
-    'no trusted certificate',
-  )
   expect(() => readTrusted(Buffer.from('nonsense'), { password })).toThrow('neither PEM nor PKCS#12 nor JKS')
   for (const name of ['server.p12', 'server.jks'])
     for (let size = 0; size < store(name).length; size += 97)

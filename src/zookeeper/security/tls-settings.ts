@@ -62,7 +62,7 @@ export function tlsFrom({ prefix, side, textOf, readFile }: TlsSettings): TlsOpt
     return reading(`${prefix}${store}.location=${path}`, () => read(readFile(path), password))
   }
   const own = storeOf('keyStore', (bytes, password) => readIdentity(bytes, { password }))
-  const trusted = storeOf('trustStore', (bytes, password) => readTrusted(bytes, { password }))
+  const trusted = storeOf('trustStore', (bytes, password) => readTrusted(bytes, { password: password || null }))
   if (side === 'server' && !own)
     throw new SecuritySettingError(
       `TLS needs the server's key and certificate: set ${prefix}keyStore.location and ${prefix}keyStore.password`,
@@ -93,5 +93,6 @@ export function tlsFrom({ prefix, side, textOf, readFile }: TlsSettings): TlsOpt
     trusted,
     clientCertificate: side === 'server' ? clientCertificate : 'none',
     checksName: verifies === 'true',
+    acceptsAliases: trusted !== undefined,
   }
 }

@@ -4,9 +4,10 @@
  *
  * At a quorum port the login is the first thing on a connection. At an election port it follows the message that introduces a server.
  */
+import { X509Certificate } from 'node:crypto'
+import { hostNamesIn, isForHost } from '../../host/certificate-names.ts'
 import type { Connection, Host, Network, Timer } from '../../host/host.ts'
 import { Seldom } from '../../host/seldom.ts'
-import { hostNamesIn, isForAddress } from '../../security/certificate-names.ts'
 import type { DigestMd5Server } from '../../security/digest-md5.ts'
 import type { SaslClient } from '../../security/sasl.ts'
 import { hostPort } from '../../wire/host-port.ts'
@@ -102,10 +103,14 @@ export function memberNetwork(host: Host, { tls, logins, timeoutMs }: MemberProt
 }
 
 /** Whether a certificate is for the address that a server connects from, or for a name that has this address. */
-async function isOfRemote(network: Network, certificate: Buffer, address: string): Promise<boolean> {
-  if (isForAddress(certificate, address)) return true
-  for (const name of hostNamesIn(certificate)) if ((await network.resolve(name).catch((): string[] => [])).includes(address)) return true
-  return false
+async function isOfRemote(network: Network, der: Buffer, address: string): Promise<boolean> {
+  const certificate = new X509Certificate(der)
+  if (isForHost(certificate, address)) return true
+  for (const name of hostNamesIn(certificate))
+    if (!name.includes('*') && (await network.resolve(name).catch((): string[] => [])).includes(address)) return true
+  // A wildcard cannot be resolved.
+  const name = await network.nameOf(address)
+  return name !== undefined && isForHost(certificate, name)
 }
 
 interface Proof {

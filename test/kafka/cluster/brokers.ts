@@ -271,6 +271,7 @@ function cuttable(host: Host, wires: Wires): Host {
     ...host,
     network: {
       resolve: (name) => host.network.resolve(name),
+      nameOf: (address) => host.network.nameOf(address),
       hostName: () => host.network.hostName(),
       async connect(to) {
         if (wires.cut) throw new Error('cut off')

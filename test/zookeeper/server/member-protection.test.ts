@@ -3,11 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect as connectSecurely } from 'node:tls'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Network } from '../../../src/host/host.ts'
 import { consoleLogger } from '../../../src/host/logger.ts'
 import { nodeHost } from '../../../src/host/node.ts'
 import { ZooKeeperClient } from '../../../src/zookeeper/client/client.ts'
 import { ConfigError, parseZooCfg } from '../../../src/zookeeper/server/config.ts'
 import { ZooKeeperServer } from '../../../src/zookeeper/server/server.ts'
+import { identity } from '../../security/identities.ts'
 import { freePorts, until } from './ensemble.ts'
 
 const store = (name: string): string => join(import.meta.dirname, '../../security/stores', name)
@@ -43,14 +45,14 @@ afterEach(async () => {
   lines.splice(0)
   rmSync(folder, { recursive: true })
 })
-async function start(id: number, settings: string, loginFile = 'jaas.conf'): Promise<void> {
+async function start(id: number, settings: string, loginFile = 'jaas.conf', on = host): Promise<void> {
   await servers.get(id)?.stop()
   const dataDir = join(folder, String(id))
   mkdirSync(dataDir, { recursive: true })
   writeFileSync(join(dataDir, 'myid'), String(id))
   const text = `dataDir=${dataDir}\ntickTime=200\ninitLimit=50\nsyncLimit=50\nclientPort=${clientPorts[id - 1]}\nadmin.enableServer=false\n${members}`
   const { config } = parseZooCfg(`${text}java.security.auth.login.config=${join(folder, loginFile)}\n${settings}`, 'zoo.cfg')
-  servers.set(id, await ZooKeeperServer.start(host, config))
+  servers.set(id, await ZooKeeperServer.start(on, config))
 }
 const serving = (...ids: number[]) => until('they serve', () => ids.every((id) => servers.get(id)?.isServing))
 
@@ -132,4 +134,24 @@ test('with sslQuorumReloadCertFiles members use a replaced certificate without a
   await expect.poll(shown, { timeout: 10_000 }).toBe('alice')
   await start(3, settings)
   await serving(1, 2, 3)
+})
+
+test('a member accepts a certificate with a wildcard for the name of the address that it comes from', async () => {
+  const authority = identity('issuing', { signer: identity('root') })
+  const { key, chain } = identity('members', { signer: authority, hosts: ['*.zk'] })
+  writeFileSync(join(folder, 'own.pem'), key + chain)
+  writeFileSync(join(folder, 'trust.pem'), authority.certificate)
+  const settings = `sslQuorum=true\nssl.quorum.keyStore.location=${folder}/own.pem\nssl.quorum.trustStore.location=${folder}/trust.pem\n`
+  let name = 'one.other'
+  const network: Network = {
+    ...host.network,
+    nameOf: async () => name,
+    // Only the member that accepts a connection checks the name here.
+    connect: (to) => host.network.connect({ ...to, tls: to.tls && { ...to.tls, checksName: false } }),
+  }
+  await Promise.all([1, 2].map((id) => start(id, settings, 'jaas.conf', { ...host, network })))
+  await until('the refusal', () => lines.some((line) => line.includes('a connection of another server was refused')))
+  expect([servers.get(1)!.isServing, servers.get(2)!.isServing]).toEqual([false, false])
+  name = 'one.zk'
+  await serving(1, 2)
 })

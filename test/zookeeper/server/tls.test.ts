@@ -16,6 +16,7 @@ import { clientSecurityFrom } from '../../../src/zookeeper/security/client-setti
 import { ConfigError, zooKeeperConfig } from '../../../src/zookeeper/server/config.ts'
 import { ZooKeeperServer } from '../../../src/zookeeper/server/server.ts'
 import { freePort } from '../../free-port.ts'
+import { identity } from '../../security/identities.ts'
 
 const host = nodeHost({ logger: silentLogger })
 const ends: (() => unknown)[] = []
@@ -210,4 +211,32 @@ test('with client.certReload a replaced certificate is used without a restart, a
   replaceBy('ca.pem')
   await expect.poll(() => lines.join(), { timeout: 10_000 }).toContain('changed certificates cannot be used')
   expect(await shown()).toBe('alice')
+})
+
+test('server and client take a trust store without a password, and one that holds a key', async () => {
+  const server = await start({ 'secureClientPort': await freePort(), 'ssl.trustStore.password': '' })
+  const client = { ...withCertificate, 'zookeeper.ssl.trustStore.location': store('with-key.jks') }
+  expect(await codeOf((await connect(server.securePort!, client)).exists('/'))).toBe('done')
+})
+
+test("a server's certificate may be for the address of its name, or for the name of its address", async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ottla-tls-'))
+  ends.push(() => rmSync(folder, { recursive: true }))
+  const codeFor = async (certified: string, asked: string): Promise<string> => {
+    const { key, certificate } = identity('server', { hosts: [certified] })
+    const file = join(folder, `${certified}.pem`)
+    writeFileSync(file, key + certificate)
+    const server = await start({
+      'secureClientPort': await freePort(),
+      'secureClientPortAddress': '127.0.0.1',
+      'ssl.keyStore.location': file,
+    })
+    const security = clientSecurityFrom(host, new Map(Object.entries({ ...withCertificate, 'zookeeper.ssl.trustStore.location': file })))
+    const connected = host.network.connect({ host: asked, port: server.securePort!, tls: security!.tls })
+    return codeOf(connected.then((connection) => connection.destroy()))
+  }
+  expect(await codeFor('127.0.0.1', 'localhost')).toBe('done')
+  expect(await codeFor((await host.network.nameOf('127.0.0.1'))!, '127.0.0.1')).toBe('done')
+  expect(await codeFor('other', '127.0.0.1')).toContain('ERR_TLS_CERT_ALTNAME_INVALID')
+  expect(await codeFor('127.0.0.2', 'localhost')).toContain('ERR_TLS_CERT_ALTNAME_INVALID')
 })

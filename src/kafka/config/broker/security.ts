@@ -7,7 +7,7 @@ import { onlySaslMechanisms } from '../rules.ts'
 const part = 'clients'
 const tls = { part: 'tls' } as const
 const jvm = { ignored: 'belongs to the JVM', update: 'per-broker' } as const
-const recognised = { ignored: 'the type is recognised by the content: PEM, PKCS12 or JKS', update: 'per-broker' } as const
+const recognised = { ignored: 'the type is recognised by the content: PEM, PKCS12, JKS or JCEKS', update: 'per-broker' } as const
 const tlsLive = { ...tls, update: 'per-broker' } as const
 const kerberos = { ignored: 'belongs to GSSAPI, which does not work yet', update: 'per-broker' } as const
 const oauth = { part: 'sasl' } as const
