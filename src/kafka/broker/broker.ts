@@ -382,7 +382,7 @@ async function startRooms(
     quotas,
     passwords,
     checkTls: (changed) => listeners.checkTls(changed),
-    isAdvertised: () => endpoints.isAdvertised,
+    isAdvertised: (listener, localAddress) => endpoints.isAdvertised(listener, localAddress),
     apis: handlers.map(({ api }) => api),
     zookeeper,
     metadata,

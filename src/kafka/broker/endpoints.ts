@@ -8,15 +8,12 @@ interface Node {
   rack: string | null
 }
 
-/**
- * The broker's address for this client, or undefined when the broker is not alive or does not have the listener. Without
- * `advertised.listeners` this broker returns the address that the client connected to, which works on machines with several interfaces.
- */
+/** The broker's address for this client, or undefined when the broker is not alive or does not have the listener. */
 export function nodeFor(context: RequestContext, brokerId: number): Node | undefined {
   const { broker } = context
   const known = broker.metadata.brokers.get(brokerId)
   if (!known) return undefined
-  if (brokerId === broker.brokerId && !broker.isAdvertised())
+  if (brokerId === broker.brokerId && !broker.isAdvertised(context.listener, context.localAddress))
     return { nodeId: brokerId, host: context.localAddress, port: context.localPort, rack: known.rack }
   const endpoint = known.endpoints.get(context.listener)
   return endpoint && { nodeId: brokerId, host: endpoint.host, port: endpoint.port, rack: known.rack }

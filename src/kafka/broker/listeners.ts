@@ -1,4 +1,5 @@
 /** The broker's sockets. They are bound before the registration, which names their ports, and served when the broker is ready. */
+import { X509Certificate } from 'node:crypto'
 import { Seldom } from '../../host/seldom.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
 import type { Connection, Host, ListenerSocket, ListenerTls, TlsOptions } from '../../host/host.ts'
@@ -67,6 +68,7 @@ export class Listeners {
   readonly #early = new Map<Connection, string>()
   /** The certificates in use, by listener. */
   readonly #tls = new Map<string, TlsOptions>()
+  readonly #certificates = new WeakMap<TlsOptions, X509Certificate>()
   /** Accepted by the system, and not served before there is room for them. */
   readonly #waiting = new Set<Newcomer>()
   readonly #turnedAway: Seldom
@@ -154,6 +156,13 @@ export class Listeners {
     const log = this.#options.host.logger.named('kafka.broker')
     const delayMs = options.clientCertificate === 'none' ? 0 : certificateDelayMs
     return { options, delayMs, refused: (from, { message }) => log.info('TLS handshake failed', { from, listener, because: message }) }
+  }
+  /** The certificate that a listener shows. Undefined without TLS. */
+  certificateOf(listener: string): X509Certificate | undefined {
+    const options = this.#tls.get(listener)
+    if (options?.chain === undefined) return undefined
+    if (!this.#certificates.has(options)) this.#certificates.set(options, new X509Certificate(options.chain))
+    return this.#certificates.get(options)
   }
   /** Reads the certificates of all listeners again, for later connections. Throws if one cannot be used; its listener keeps the old one. */
   renewTls(): void {

@@ -1,4 +1,5 @@
 /** This broker's listeners and registered addresses. Changes of `listeners` and `advertised.listeners` apply without a restart. */
+import { isForHost } from '../../host/certificate-names.ts'
 import type { Host, Timer } from '../../host/host.ts'
 import { followCertificates } from '../../security/certificate-renewal.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
@@ -12,6 +13,8 @@ export class OwnEndpoints {
   readonly #listeners: Listeners
   #wanted: Endpoints
   #bound: readonly ListenerAddress[] = []
+  /** This machine's names, the preferred one first. They are looked up for the first listener with TLS that needs one. */
+  #machineNames: readonly string[] | undefined
   /** Changes are applied one after the other. */
   #changes: Promise<void> = Promise.resolve()
   #followed: { readonly files: readonly string[]; readonly timer?: Timer } = { files: [] }
@@ -28,25 +31,50 @@ export class OwnEndpoints {
   get bound(): readonly ListenerAddress[] {
     return this.#bound
   }
-  /** Whether `advertised.listeners` names addresses. Otherwise a client receives the address that it connected to. */
-  get isAdvertised(): boolean {
-    return this.#wanted.advertised !== undefined
+  /**
+   * Whether a client receives the registered address. At a listener on all interfaces it receives the address that it connected to, which
+   * it can surely reach, unless `advertised.listeners` is set or the certificate is only for the registered name.
+   */
+  isAdvertised(listener: string, localAddress: string): boolean {
+    if (this.#wanted.advertised !== undefined) return true
+    const bound = this.#bound.find((address) => address.listener === listener)
+    if (!bound) return false
+    if (!isOnAllInterfaces(bound)) return true
+    const certificate = this.#listeners.certificateOf(listener)
+    return certificate !== undefined && !isForHost(certificate, localAddress) && this.#certifiedName(listener) !== undefined
   }
   /** Name of the listener that brokers use among themselves. */
   get interBroker(): string {
     return this.#wanted.interBroker
   }
-  /** The endpoints of the registration. A listener on all interfaces is registered with the host name of this machine. */
+  /** The endpoints of the registration. A listener on all interfaces is registered with a name of this machine. */
   get registered(): Endpoint[] {
-    return (this.#wanted.advertised ?? this.#bound).map((endpoint) =>
-      ['', '0.0.0.0', '::'].includes(endpoint.host) ? { ...endpoint, host: this.#host.network.hostName() } : endpoint,
-    )
+    return (this.#wanted.advertised ?? this.#bound).map(({ listener, host, port }) => ({
+      listener,
+      host: isOnAllInterfaces({ host }) ? (this.#certifiedName(listener) ?? this.#host.network.hostName()) : host,
+      port: port || (this.#bound.find((address) => address.listener === listener)?.port ?? 0),
+    }))
+  }
+  #certifiedName(listener: string): string | undefined {
+    const certificate = this.#listeners.certificateOf(listener)
+    return certificate && this.#machineNames?.find((name) => isForHost(certificate, name))
+  }
+  /** Apache's broker registers the canonical name, so certificates are made for it. The look-up can take seconds without a name server. */
+  async #findMachineNames({ listeners, advertised = listeners }: Endpoints): Promise<void> {
+    if (this.#machineNames || !advertised.some((each) => isOnAllInterfaces(each) && this.#listeners.certificateOf(each.listener))) return
+    const { network } = this.#host
+    const name = network.hostName()
+    const [address] = await network.resolve(name).catch((): string[] => [])
+    const canonical = (address && (await network.nameOf(address))) || name
+    // Other machines cannot reach localhost.
+    this.#machineNames = /^localhost\b/.test(canonical) ? [name, canonical] : [canonical, name]
   }
 
   async open(): Promise<void> {
     // First, so that no change after the listeners have read the files is missed.
     await this.#followStores()
     this.#bound = await this.#listeners.bind(this.#wanted.listeners)
+    await this.#findMachineNames(this.#wanted)
   }
   /** Renews the certificates when a key store or trust store of the current settings changes on disk. */
   async #followStores(): Promise<void> {
@@ -78,6 +106,7 @@ export class OwnEndpoints {
     const log = this.#host.logger.named('kafka.broker')
     try {
       this.#bound = await this.#listeners.change(next.listeners)
+      await this.#findMachineNames(next)
       this.#wanted = next
       await register()
       log.info('listeners changed', { on: textOf(this.#bound), registered: textOf(this.registered) })
@@ -92,5 +121,6 @@ export class OwnEndpoints {
   }
 }
 
+const isOnAllInterfaces = ({ host }: { readonly host: string }): boolean => ['', '0.0.0.0', '::'].includes(host)
 const textOf = (endpoints: readonly Endpoint[]): string =>
   endpoints.map(({ listener, host, port }) => `${listener}://${host}:${port}`).join(',')

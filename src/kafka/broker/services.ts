@@ -41,9 +41,8 @@ export interface BrokerServices {
   readonly passwords: StoredPasswords
   /** Throws if a listener could not use its certificates with these settings. */
   checkTls(settings: BrokerSettings): void
-  /** Whether `advertised.listeners` (or `--advertise`) names addresses. Otherwise clients receive the address that they connected to. */
-  isAdvertised(): boolean
-  /** The APIs in the table of handlers. */
+  /** Whether a client of this listener receives the registered address. Otherwise it receives the one that it connected to. */
+  isAdvertised(listener: string, localAddress: string): boolean
   readonly apis: readonly Api[]
   readonly zookeeper: KafkaZooKeeper
   readonly controller: Controller

@@ -13,7 +13,8 @@ export const listenerConfigs = {
   ),
   'advertised.listeners': text(
     null,
-    'Addresses for clients and other brokers. If not set, a client gets the address that it has connected to.',
+    'Addresses for clients and other brokers. If not set, those of listeners. For a listener on all interfaces, a client then gets ' +
+      "the address that it has connected to, or this machine's name if the listener's certificate is only for that.",
     { update: 'per-broker' },
   ),
   'listener.security.protocol.map': text(
