@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { explain } from '../../src/cli/tool/failure.ts'
 import { fileDescriptorLimit, tooFewFileDescriptors } from '../../src/cli/tool/file-descriptors.ts'
 import { helpText } from '../../src/cli/help.ts'
+import { propertiesOfFlags } from '../../src/cli/zookeeper/jvm-flags.ts'
 import { checkTokenUrls, kafkaEnvironmentNotice, loginFileIn } from '../../src/cli/kafka/kafka-environment.ts'
 import { parseKafkaServerOptions } from '../../src/cli/kafka/kafka-server-options.ts'
 import { isScript, processesRunning } from '../../src/cli/tool/processes.ts'
@@ -158,6 +159,27 @@ test('variables that only tune a JVM are ignored with a notice, and those that p
   expect(kafkaEnvironmentNotice(withLogin)).toBeUndefined()
   expect(loginFileIn(withLogin)).toBe('/etc/jaas.conf')
   expect(() => kafkaEnvironmentNotice({ KAFKA_OPTS: '-Djavax.net.ssl.trustStore=/etc/trust.jks' })).toThrow(UsageError)
+})
+
+test('the JAAS file may be named in every variable that reaches the JVM, and the last flag counts', () => {
+  const flag = (name: string): string => `-Djava.security.auth.login.config=/etc/${name}`
+  for (const variable of ['KAFKA_JMX_OPTS', 'KAFKA_HEAP_OPTS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'EXTRA_ARGS', 'JAVA_TOOL_OPTIONS']) {
+    expect(loginFileIn({ [variable]: `-Dx=y ${flag('a')}` })).toBe('/etc/a')
+    expect(propertiesOfFlags({ [variable]: flag('a') })).toMatchObject([{ value: '/etc/a', variable }])
+  }
+  expect(loginFileIn({ KAFKA_JMX_OPTS: flag('a'), KAFKA_OPTS: `${flag('b')} ${flag('c')}` })).toBe('/etc/c')
+  expect(kafkaEnvironmentNotice({ KAFKA_JMX_OPTS: flag('a') })).toBeUndefined()
+  expect(kafkaEnvironmentNotice({ KAFKA_JMX_OPTS: `${flag('a')} -Djavax.net.ssl.keyStore=/etc/jmx.jks` })).toBe(
+    'the rest of KAFKA_JMX_OPTS: no effect, there is no JVM',
+  )
+})
+
+test('flags of Java that protect nothing are not refused', () => {
+  const flags = '-Djava.security.egd=file:/dev/./urandom -Djava.security.krb5.conf=/etc/krb5.conf -Dsun.security.krb5.debug=true'
+  expect(kafkaEnvironmentNotice({ KAFKA_OPTS: flags })).toBe('KAFKA_OPTS: no effect, there is no JVM')
+  expect(() => kafkaEnvironmentNotice({ KAFKA_OPTS: `${flags} -Djava.security.properties=/etc/strict` })).toThrow(
+    'java.security.properties',
+  )
 })
 
 test('KAFKA_OPTS can limit the token services', () => {

@@ -8,6 +8,7 @@ import { LoginSettingError } from '../../kafka/client/login-setting-error.ts'
 import { readLoginFile } from '../../kafka/client/login-settings.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
 import { checkTokenUrls, loginFileIn } from './kafka-environment.ts'
+import { toolVariables } from '../tool/jvm-variables.ts'
 import { keyValues, OptionError, type Options } from '../tool/options.ts'
 import { readPropertiesFile, resolvedSettings } from '../tool/properties.ts'
 import { readUserBytes, readUserText } from '../tool/user-file.ts'
@@ -21,9 +22,9 @@ export function clientProperties(file: string | undefined, pairs: ReadonlyMap<st
   if (file !== undefined && entries.length === 0) process.stderr.write(`WARN ${file} holds no settings: the defaults apply\n`)
   return resolvedSettings([...entries, ...[...pairs].map(([key, value]) => ({ key, value }))])
 }
-/** How these settings protect connections. A login that they do not contain is read from the JAAS file that KAFKA_OPTS names. */
+/** How these settings protect connections. A login that they do not contain is read from the JAAS file in the JVM's flags. */
 export function securityOf(properties: ClientProperties, host: Host): ClientSecurity | undefined {
-  const path = loginFileIn(process.env)
+  const path = loginFileIn(process.env, toolVariables)
   checkTokenUrls(process.env, properties)
   try {
     return securityFrom(properties, {

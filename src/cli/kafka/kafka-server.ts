@@ -13,6 +13,7 @@ import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
 import { releaseFreeMemoryRegularly } from '../tool/free-memory.ts'
 import { checkTokenUrls, kafkaEnvironmentNotice, loginFileIn } from './kafka-environment.ts'
 import { kafkaServerUsage, parseKafkaServerOptions } from './kafka-server-options.ts'
+import { brokerVariables } from '../tool/jvm-variables.ts'
 import { logFolder } from '../tool/log-folder.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import { endWithNpm } from '../tool/npm-shell.ts'
@@ -52,7 +53,7 @@ async function main(args: readonly string[]): Promise<void> {
   const broker = await Broker.start(nodeHost({ logger }), settings, {
     onFailure,
     loginFile: loginFileIn(process.env),
-    zooKeeperProperties: propertiesOfFlags([process.env['KAFKA_OPTS']]),
+    zooKeeperProperties: propertiesOfFlags(brokerVariables.map((name) => process.env[name])),
   }).catch((error: unknown) => {
     // The reason goes to the log of the service and to standard error for the user.
     log.error('the broker did not start', { because: explain(error, words) ?? error })

@@ -5,6 +5,7 @@ import type { ClientSecurity } from '../../security/client-security.ts'
 import { clientSecurityFrom, type ClientProperties } from '../../zookeeper/security/client-settings.ts'
 import { SecuritySettingError } from '../../zookeeper/security/setting-error.ts'
 import { readPropertiesFile, resolvedSettings } from './properties.ts'
+import { jvmVariables } from './jvm-variables.ts'
 import { UsageError } from './usage-error.ts'
 
 /** `-DNAME=VALUE` in variables with JVM flags. The last one counts. Quotation marks may be around all of it or around the value. */
@@ -19,10 +20,8 @@ export function propertiesOfFlags(variables: readonly (string | undefined)[]): M
   }
   return found
 }
-const flags = (): Map<string, string> => {
-  const { KAFKA_OPTS, CLIENT_JVMFLAGS, JVMFLAGS } = process.env
-  return propertiesOfFlags([KAFKA_OPTS, CLIENT_JVMFLAGS, JVMFLAGS])
-}
+const flags = (): Map<string, string> =>
+  propertiesOfFlags(jvmVariables('KAFKA_OPTS', 'CLIENT_JVMFLAGS', 'JVMFLAGS').map((name) => process.env[name]))
 
 interface SettingsFile {
   readonly path: string | undefined

@@ -20,6 +20,7 @@ import { startSearch, type RunningSearch } from './search-thread.ts'
 import { protectionOf, writePrivate } from './security-files.ts'
 import { Supervisor } from './supervisor.ts'
 import { typedCommand } from '../tool/typed-command.ts'
+import { brokerVariables } from '../tool/jvm-variables.ts'
 import { loginFlag } from '../tool/zookeeper-security.ts'
 import { untilStopped } from '../tool/until-stopped.ts'
 import {
@@ -96,7 +97,10 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
         env: {
           ...allocatorSettings(process.env),
           // Instead of the user's own flags, which could name another login.
-          ...(protection && { KAFKA_OPTS: loginFlag(protection.zookeeperLogins) }),
+          ...(protection && {
+            ...Object.fromEntries(brokerVariables.map((variable) => [variable, ''])),
+            KAFKA_OPTS: loginFlag(protection.zookeeperLogins),
+          }),
         },
       }),
     })),

@@ -1,5 +1,6 @@
-/** Reads the JVM flags in SERVER_JVMFLAGS and JVMFLAGS that have a meaning for this server. */
+/** Reads the JVM flags in SERVER_JVMFLAGS and the other variables that have a meaning for this server. */
 import type { PropertyEntry } from '../../wire/properties.ts'
+import { jvmVariables } from '../tool/jvm-variables.ts'
 
 /** Properties without the `zookeeper.` prefix. Apache's server does not read them from zoo.cfg, and this one does. */
 const withoutPrefix = /^(jute\.maxbuffer|readonlymode\.enabled|znode\.container\.\w+|java\.security\.auth\.login\.config)$/
@@ -9,8 +10,7 @@ export function propertiesOfFlags(environment: Readonly<Record<string, string | 
   const found: (PropertyEntry & { variable: string })[] = []
   if (environment['ZOO_DATADIR_AUTOCREATE_DISABLE'])
     found.push({ key: 'datadir.autocreate', value: 'false', line: 0, variable: 'ZOO_DATADIR_AUTOCREATE_DISABLE' })
-  // The order of the JVM's command line, where the last value counts.
-  for (const variable of ['SERVER_JVMFLAGS', 'JVMFLAGS', 'KAFKA_OPTS']) {
+  for (const variable of jvmVariables('SERVER_JVMFLAGS', 'JVMFLAGS', 'KAFKA_OPTS', 'EXTRA_ARGS')) {
     for (const [, quoted, plain] of (environment[variable] ?? '').matchAll(/(?:^|\s)(?:"-D([^"]*)"|-D(\S+))/g)) {
       const [name, ...rest] = (quoted ?? plain).split('=')
       const key = name.startsWith('zookeeper.') ? name.slice('zookeeper.'.length) : withoutPrefix.test(name) ? name : undefined

@@ -16,6 +16,7 @@ import { endpointsOf, protocolOf, type SecurityProtocol } from '../config/endpoi
 import { saslMechanisms } from '../config/rules.ts'
 import type { DelegationTokens } from './delegation-tokens.ts'
 import { listenerTls } from './listener-tls.ts'
+import { checkOwnCertificate } from './own-certificate.ts'
 import { principalRules, type PrincipalRules } from './principal-rules.ts'
 import type { ScramCredentials } from './scram-credentials.ts'
 import { tokenCheck, type TokenCheck } from './token-logins.ts'
@@ -69,9 +70,11 @@ export class BrokerLogins {
     if (!protocol) this.#protocols.set(listener, (protocol = protocolOf(this.#options.settings.values, listener)))
     return protocol
   }
-  /** Keys and certificates of a listener. Undefined without TLS. */
+  /** Keys and certificates of a listener. Undefined without TLS. Throws a LoginSettingError if they cannot be used. */
   tlsOf(listener: string, settings = this.#options.settings): TlsOptions | undefined {
-    return listenerTls(this.#host, { settings, listener, protocol: this.protocolOf(listener), side: 'server' })
+    const tls = listenerTls(this.#host, { settings, listener, protocol: this.protocolOf(listener), side: 'server' })
+    if (tls && listener === endpointsOf(settings.values).interBroker) checkOwnCertificate(listener, tls, this.#host.clock.now())
+    return tls
   }
   /**
    * The same after a change of the settings. Throws if the new certificate is for another name than the one in use, because clients and

@@ -34,27 +34,32 @@ export function readLoginFile(path: string, bytes: Uint8Array): LoginFile {
   }
 }
 
-/** The module of a section. Undefined if the file has no such section. */
-function moduleIn({ path, sections }: LoginFile, section: string): LoginModule | undefined {
+/** ZooKeeper takes the options of any module that Java can load, and these come with Kafka. The mechanism is DIGEST-MD5 with each. */
+const passwordModules = /(^|\.)(Digest|Plain|Scram)LoginModule$/
+
+/** The modules of a section that have passwords. Undefined if the file has no such section. */
+function modulesIn({ path, sections }: LoginFile, section: string): LoginModule[] | undefined {
   const modules = sections.get(section)
   if (!modules) return undefined
-  const digest = modules.find(({ className }) => className.split('.').at(-1) === 'DigestLoginModule')
-  if (digest) return digest
+  const usable = modules.filter(({ className }) => passwordModules.test(className))
+  if (usable.length > 0) return usable
   const found = modules.length === 0 ? 'nothing' : modules.map(({ className }) => className).join(', ')
   throw new SecuritySettingError(
-    `the section ${section} of ${path} has ${found}; org.apache.zookeeper.server.auth.DigestLoginModule is supported, and Kerberos is not`,
+    `the section ${section} of ${path} has ${found}; org.apache.zookeeper.server.auth.DigestLoginModule is supported, as are Kafka's ` +
+      'PlainLoginModule and ScramLoginModule, and Kerberos is not',
   )
 }
 /** Passwords by user: the options `user_NAME="PASSWORD"`. Undefined if the file has no such section. */
 export function usersIn(file: LoginFile, section: string): ReadonlyMap<string, string> | undefined {
-  const module = moduleIn(file, section)
-  return module && new Map([...module.options].flatMap(([key, value]) => (key.startsWith('user_') ? [[key.slice(5), value]] : [])))
+  const options = modulesIn(file, section)?.flatMap((module) => [...module.options])
+  return options && new Map(options.flatMap(([key, value]) => (key.startsWith('user_') ? [[key.slice(5), value]] : [])))
 }
 /** The own login: the options `username` and `password`. Undefined if the file has no such section. */
 export function ownLoginIn(file: LoginFile, section: string): { username: string; password: string } | undefined {
-  const module = moduleIn(file, section)
-  if (!module) return undefined
-  const [username, password] = [module.options.get('username'), module.options.get('password')]
+  const modules = modulesIn(file, section)
+  if (!modules) return undefined
+  const options = modules.find((module) => module.options.has('username'))?.options
+  const [username, password] = [options?.get('username'), options?.get('password')]
   if (!username || !password) throw new SecuritySettingError(`the section ${section} of ${file.path} needs username="…" and password="…"`)
   return { username, password }
 }

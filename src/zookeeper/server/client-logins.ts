@@ -22,7 +22,7 @@ export class ClientLogins {
     this.#config = config
     this.#users = users
     this.schemes = new Map([
-      ...builtInSchemes,
+      ...[...builtInSchemes].filter(([name]) => name !== 'digest' || config.digestHash !== undefined),
       ...(config.hasSasl || users ? ([['sasl', saslScheme(config.anyUser)]] as const) : []),
       ...(config.hasX509 ? ([['x509', x509Scheme]] as const) : []),
     ])

@@ -12,6 +12,8 @@ export interface LoginsConfig {
   readonly hasSasl: boolean
   readonly superUsers: readonly string[]
   readonly superPassword: string
+  /** Node's name of the hash function of the scheme `digest`. Undefined if that scheme is off. */
+  readonly digestHash: string | undefined
   /** Whether ACLs may have the scheme `x509`: names in certificates. */
   readonly hasX509: boolean
   /** The name in a certificate whose client has all permissions. */
@@ -55,6 +57,7 @@ export interface MemberProtectionConfig {
 
 const providers = 'org.apache.zookeeper.server.auth.'
 const [saslProvider, x509Provider] = [`${providers}SASLAuthenticationProvider`, `${providers}X509AuthenticationProvider`]
+const digestProvider = `${providers}DigestAuthenticationProvider`
 
 type TextIn = (name: string) => string
 interface Settings {
@@ -63,9 +66,12 @@ interface Settings {
   readonly text: (name: ConfigName) => string
 }
 
+const isDigestOff = (textIn: TextIn): boolean => textIn('DigestAuthenticationProvider.enabled').toLowerCase() === 'false'
+
 /** Whether a key has no effect, because the protection that it describes is off. */
 export function isIdle(name: string, textIn: TextIn): boolean {
-  if (name.startsWith('authProvider.')) return textIn(name) !== saslProvider && textIn(name) !== x509Provider
+  if (name.startsWith('authProvider.'))
+    return ![saslProvider, x509Provider, ...(isDigestOff(textIn) ? [digestProvider] : [])].includes(textIn(name))
   const isTrue = (key: string): boolean => textIn(key).toLowerCase() === 'true'
   const isAdminSecure = isTrue('admin.forceHttps') || isTrue('admin.portUnification')
   if (name === 'admin.needClientAuth') return !isAdminSecure
@@ -140,8 +146,11 @@ export function loginsOf(values: ReadonlyMap<string, { readonly text: string; re
   const valuesOf = (pattern: RegExp): string[] => [...values].flatMap(([name, value]) => (pattern.test(name) && value.text) || [])
   const hasSasl = valuesOf(/^authProvider\./).includes(saslProvider)
   const hasX509 = clientTlsOf(settings) !== undefined || valuesOf(/^authProvider\./).includes(x509Provider)
+  const hasDigest = settings.bool('DigestAuthenticationProvider.enabled') || valuesOf(/^authProvider\./).includes(digestProvider)
+  const digestHash = hasDigest ? hashOf(text('DigestAuthenticationProvider.digestAlg') || 'SHA1') : undefined
   return {
     file,
+    digestHash,
     section: text('sasl.serverconfig') || 'Server',
     hasSasl,
     superUsers: valuesOf(/^superUser(\.|$)/),
@@ -150,12 +159,20 @@ export function loginsOf(values: ReadonlyMap<string, { readonly text: string; re
     superName: text('X509AuthenticationProvider.superUser') || undefined,
     anyUser: text('letAnySaslUserDoX') || undefined,
     enforced: enforcedOf(values, settings, [
-      'digest',
+      ...(hasDigest ? ['digest'] : []),
       'ip',
       ...(hasSasl || file !== undefined ? ['sasl'] : []),
       ...(hasX509 ? ['x509'] : []),
     ]),
   }
+}
+/** Node's name for Java's name of a hash function. */
+function hashOf(algorithm: string): string {
+  const name = algorithm.toLowerCase().replace(/^sha$/, 'sha1').replace('sha-', 'sha').replace('/', '-')
+  if (/^(md5|sha1|sha(3-)?(224|256|384|512)|sha512-(224|256))$/.test(name)) return name
+  throw new ConfigError(
+    `DigestAuthenticationProvider.digestAlg=${algorithm} is not a known hash function: use SHA1, SHA-256, SHA-512 or SHA3-256, for instance`,
+  )
 }
 function enforcedOf(
   values: ReadonlyMap<string, { readonly where: string }>,
@@ -186,6 +203,8 @@ function enforcedOf(
 }
 function reasonOf(scheme: string): string {
   switch (scheme) {
+    case 'digest':
+      return 'which DigestAuthenticationProvider.enabled=false turns off'
     case 'x509':
       return 'and no client can show a certificate: set secureClientPort'
     case 'sasl':

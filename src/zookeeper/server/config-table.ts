@@ -100,6 +100,11 @@ export const configKeys = {
   ),
   'skipACL': text('no', '`yes`, spelled exactly so: ACLs are ignored'),
   'enforceQuota': bool(false, 'refuse writes that exceed a hard quota'),
+  'DigestAuthenticationProvider.enabled': bool(
+    true,
+    'false: clients cannot authenticate with the scheme `digest`, and ACLs cannot have it',
+  ),
+  'DigestAuthenticationProvider.digestAlg': text('SHA1', 'hash function of that scheme, such as `SHA-256` or `SHA3-256`'),
   'DigestAuthenticationProvider.superDigest': text('', '`user:base64(sha1(user:password))` of the super user, who has all permissions'),
   'enforce.auth.enabled': bool(false, 'refuse requests of connections that have not authenticated'),
   'enforce.auth.schemes': text('', 'schemes that count for enforce.auth.enabled, separated by commas: digest, ip, sasl, x509'),
@@ -299,11 +304,6 @@ const refusals: readonly { readonly key: RegExp; readonly why: string; readonly 
     harmless: /^(|org\.apache\.zookeeper\.server\.auth\.(Digest|IP|SASL|X509)AuthenticationProvider)$/,
   },
   { key: /^java\.security\.(?!auth\.login\.config$)/, why: 'settings of Java protect nothing here', harmless: off },
-  {
-    key: /^DigestAuthenticationProvider\.(digestAlg|enabled)$/,
-    why: "digests are always SHA-1, as Apache's default",
-    harmless: /^(|SHA-?1|true)$/i,
-  },
   { key: /^audit\.enable$/, why: 'audit logs are not available yet', harmless: off },
   { key: /^oraclePath$/, why: 'an oracle for two servers is not available yet' },
 ]

@@ -272,8 +272,8 @@ export class Requests {
     const { scheme, auth } = AuthPacket.read(reader)
     const text = auth?.toString('utf8') ?? ''
     // Any text is accepted as a digest, also an empty one, as in Apache's server. The tests of the C client send one.
-    if (scheme === 'digest') {
-      const id = digestOf(text)
+    if (scheme === 'digest' && config.logins.digestHash !== undefined) {
+      const id = digestOf(text, config.logins.digestHash)
       if (config.superDigest !== '' && isSameSecret(id, config.superDigest)) this.#addId({ scheme: 'super', id: '' })
       this.#addId({ scheme: 'digest', id })
     } else if (scheme !== 'ip') {

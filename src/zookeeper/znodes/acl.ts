@@ -44,10 +44,10 @@ function isDigestId(id: string): boolean {
   while (id[end - 1] === ':') end--
   return id.slice(0, end).split(':').length === 2
 }
-/** The id of the scheme `digest`: `user:base64(sha1(user:password))`. */
-export function digestOf(userAndPassword: string): string {
+/** The id of the scheme `digest`: `user:base64(hash(user:password))`. */
+export function digestOf(userAndPassword: string, hash = 'sha1'): string {
   const [user] = userAndPassword.split(':', 1)
-  return `${user}:${createHash('sha1').update(userAndPassword).digest('base64')}`
+  return `${user}:${createHash(hash).update(userAndPassword).digest('base64')}`
 }
 /** Compares two secrets in a time that does not depend on how much of them is equal. */
 export function isSameSecret(one: string, other: string): boolean {

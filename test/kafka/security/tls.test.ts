@@ -10,9 +10,11 @@ import { consoleLogger } from '../../../src/host/logger.ts'
 import { nodeHost } from '../../../src/host/node.ts'
 import { KafkaClient } from '../../../src/kafka/client/client.ts'
 import { securityFrom } from '../../../src/kafka/client/client-settings.ts'
+import { readBrokerConfig } from '../../../src/kafka/config/broker-settings.ts'
 import { Ottla } from '../../../src/ottla.ts'
 import { issueCertificate } from '../../../src/security/certificates.ts'
 import { readIdentity } from '../../../src/security/key-store.ts'
+import { identity } from '../../security/identities.ts'
 
 const host = nodeHost()
 const stores = join(import.meta.dirname, '../../security/stores')
@@ -27,23 +29,22 @@ const server = {
 let ottla: Ottla
 const at = (listener: string): string => `127.0.0.1:${ottla.broker.listeners.find((one) => one.listener === listener)!.port}`
 
+const brokerSettings = {
+  ...server,
+  'listeners': 'SSL://127.0.0.1:0,STRICT://127.0.0.1:0,SASL_SSL://127.0.0.1:0',
+  'listener.security.protocol.map': 'SSL:SSL,STRICT:SSL,SASL_SSL:SASL_SSL',
+  'inter.broker.listener.name': 'SSL',
+  'listener.name.strict.ssl.client.auth': 'required',
+  'listener.name.ssl.ssl.allow.dn.changes': 'true',
+  'listener.name.ssl.ssl.allow.san.changes': 'true',
+  'listener.name.strict.ssl.keystore.location': store('server.jks'),
+  'listener.name.strict.ssl.key.password': 'other-hush',
+  'sasl.enabled.mechanisms': 'PLAIN',
+  'listener.name.sasl_ssl.plain.sasl.jaas.config':
+    'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="alice-hush";',
+}
 beforeAll(async () => {
-  ottla = await Ottla.start({
-    broker: {
-      ...server,
-      'listeners': 'SSL://127.0.0.1:0,STRICT://127.0.0.1:0,SASL_SSL://127.0.0.1:0',
-      'listener.security.protocol.map': 'SSL:SSL,STRICT:SSL,SASL_SSL:SASL_SSL',
-      'inter.broker.listener.name': 'SSL',
-      'listener.name.strict.ssl.client.auth': 'required',
-      'listener.name.ssl.ssl.allow.dn.changes': 'true',
-      'listener.name.ssl.ssl.allow.san.changes': 'true',
-      'listener.name.strict.ssl.keystore.location': store('server.jks'),
-      'listener.name.strict.ssl.key.password': 'other-hush',
-      'sasl.enabled.mechanisms': 'PLAIN',
-      'listener.name.sasl_ssl.plain.sasl.jaas.config':
-        'org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="alice-hush";',
-    },
-  })
+  ottla = await Ottla.start({ broker: brokerSettings })
 })
 afterAll(() => ottla.stop())
 
@@ -177,6 +178,44 @@ test('a broker with an unusable certificate does not start, and the error names 
     'ssl.truststore.location',
   )
   await expect(start({ ...server, 'ssl.engine.factory.class': 'a.B' })).rejects.toThrow('ssl.engine.factory.class')
+})
+
+test('a broker whose own certificate the other brokers would refuse does not start', async () => {
+  const start = async (broker: Record<string, string>): Promise<void> => {
+    const listeners = 'PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0'
+    await (await Ottla.start({ broker: { listeners, 'security.inter.broker.protocol': 'SSL', ...broker } })).stop()
+  }
+  const forServers = { 'ssl.keystore.location': store('server-only.pem'), 'ssl.truststore.location': store('usage-ca.pem') }
+  for (const wanted of ['required', 'requested'])
+    await expect(start({ ...forServers, 'ssl.client.auth': wanted })).rejects.toThrow(
+      `listener SSL: its certificate CN=localhost lacks the extended key usage clientAuth, which ssl.client.auth=${wanted} needs`,
+    )
+  await start(forServers)
+  await start({ ...forServers, 'ssl.client.auth': 'required', 'security.inter.broker.protocol': 'PLAINTEXT' })
+  await start({ ...forServers, 'ssl.client.auth': 'required', 'ssl.truststore.location': store('server-only.pem') })
+  await expect(start({ ...forServers, 'ssl.keystore.location': store('client-only.pem') })).rejects.toThrow('usage serverAuth')
+  await expect(start({ ...forServers, 'ssl.truststore.location': store('ca.pem') })).rejects.toThrow(
+    'is signed by CN=Usage authority, which leads to no certificate in the trust store',
+  )
+  const signer = identity('issuing', { signer: identity('root') })
+  const signed = (hasExpired: boolean): Record<string, string> => {
+    const { key, chain } = identity('broker', { signer, hosts: ['localhost'], hasExpired })
+    return { 'ssl.keystore.key': key, 'ssl.keystore.certificate.chain': chain, 'ssl.truststore.certificates': signer.certificate }
+  }
+  await start(signed(false))
+  await expect(start(signed(true))).rejects.toThrow('Replace it, or correct the clock')
+})
+
+test('a running broker refuses a change to stores with which the other brokers would refuse it', () => {
+  const { settings, checkTls } = ottla.broker.services
+  const changed = (listener: string) => {
+    const trust = { [`listener.name.${listener}.ssl.truststore.location`]: store('usage-ca.pem') }
+    const entries = Object.entries({ ...brokerSettings, ...trust, 'zookeeper.connect': '127.0.0.1:1' })
+    return readBrokerConfig(entries.map(([key, value]) => ({ key, value, line: 0 }))).settings
+  }
+  expect(() => checkTls(settings)).not.toThrow()
+  expect(() => checkTls(changed('strict'))).not.toThrow()
+  expect(() => checkTls(changed('ssl'))).toThrow('brokers cannot connect to each other at the listener SSL')
 })
 
 test("blanks behind a password do not count, as in Apache's broker", async () => {

@@ -6,6 +6,7 @@ import type { LogFacts, Logger } from '../../../src/host/host.ts'
 import { nodeHost } from '../../../src/host/node.ts'
 import { ZooKeeperClient } from '../../../src/zookeeper/client/client.ts'
 import { isZooKeeperError } from '../../../src/zookeeper/client/errors.ts'
+import { clientSecurityFrom } from '../../../src/zookeeper/security/client-settings.ts'
 import { loginAt, loginPlaces } from '../../../src/zookeeper/security/logins.ts'
 import { ConfigError, zooKeeperConfig } from '../../../src/zookeeper/server/config.ts'
 import { ZooKeeperServer } from '../../../src/zookeeper/server/server.ts'
@@ -115,4 +116,19 @@ test('a JAAS file that is missing, damaged or made for Kerberos stops the start'
   await expect(start({ 'java.security.auth.login.config': '/nowhere/jaas.conf' })).rejects.toThrow(/the JAAS file \/nowhere\/jaas\.conf/)
   await expect(start({}, 'Server { x.DigestLoginModule required user_a="secret" }')).rejects.toThrow(/is not a valid JAAS file/)
   await expect(start({}, 'Server { com.sun.security.auth.module.Krb5LoginModule required; };')).rejects.toThrow(/Kerberos is not/)
+})
+
+test.each(['plain.PlainLoginModule', 'scram.ScramLoginModule'])("the sections Server and Client may have Kafka's %s", async (name) => {
+  const module = `org.apache.kafka.common.security.${name} required`
+  const server = await start(
+    { sessionRequireClientSASLAuth: true },
+    `Server { ${module} username="admin" password="own" user_alice="first secret"; ${module} user_bob="second secret"; };
+     Client { ${module} username="alice" password="first secret"; };`,
+  )
+  const security = clientSecurityFrom(host, new Map([['java.security.auth.login.config', server.config.logins.file!]]))
+  const client = await ZooKeeperClient.connect(host, { connect: `127.0.0.1:${server.port}`, sessionTimeoutMs: 10_000, security })
+  ends.push(() => client.abandon())
+  expect(await client.whoAmI()).toContainEqual({ scheme: 'sasl', user: 'alice' })
+  expect(await (await connect(server, bob)).whoAmI()).toContainEqual({ scheme: 'sasl', user: 'bob' })
+  expect(await codeOf(connect(server, { username: 'admin', password: 'own' })), 'only user_NAME makes a user').not.toBe('done')
 })

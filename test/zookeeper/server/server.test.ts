@@ -330,6 +330,33 @@ describe('authentication', () => {
     )
     await other.closed
   })
+  test('without the scheme digest, its passwords, its ACLs and its super user are refused', async () => {
+    const off = { 'DigestAuthenticationProvider.enabled': false }
+    const client = await session(await start({ ...off, 'DigestAuthenticationProvider.superDigest': digestOf('super:test') }))
+    expect((await client.create('/m', 0, null, [{ perms: 31, id: { scheme: 'digest', id: digestOf('a:b') } }])).err).toBe(
+      errorCode.invalidACL,
+    )
+    const login = records.AuthPacket.encode({ type: 0, scheme: 'digest', auth: Buffer.from('super:test') })
+    expect((await client.ask(op.auth, login, xid.auth)).err).toBe(errorCode.authFailed)
+    await client.closed
+    await expect(start({ ...off, 'enforce.auth.enabled': true, 'enforce.auth.schemes': 'digest' })).rejects.toThrow(
+      'enabled=false turns off',
+    )
+  })
+  test.each([
+    ['SHA-256', 'sha256'],
+    ['SHA3-256', 'sha3-256'],
+    ['SHA-512/256', 'sha512-256'],
+  ])('the scheme digest can use %s', async (algorithm, hash) => {
+    const client = await session(await start({ 'DigestAuthenticationProvider.digestAlg': algorithm }))
+    await client.ask(op.auth, records.AuthPacket.encode({ type: 0, scheme: 'digest', auth: Buffer.from('a:b') }), xid.auth)
+    const readWith = async (used: string): Promise<number> => {
+      await client.create(`/${used}`, 0, null, [{ perms: 31, id: { scheme: 'digest', id: digestOf('a:b', used) } }])
+      return (await client.request(op.getData, records.GetDataRequest, { path: `/${used}`, watch: false })).err
+    }
+    expect([await readWith(hash), await readWith('sha1')]).toEqual([0, errorCode.noAuth])
+    await expect(start({ 'DigestAuthenticationProvider.digestAlg': 'CRC' })).rejects.toThrow('digestAlg=CRC is not a known hash function')
+  })
   test('getACL hides digests from clients without the ADMIN permission', async () => {
     const server = await start()
     const [owner, reader] = [await session(server), await session(server)]
