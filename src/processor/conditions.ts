@@ -7,7 +7,7 @@ import { compareNumbers, isInteger, isNumeric } from '../text/numbers.ts'
 import type { Comparison, Condition, Operand } from './language/ast.ts'
 import { isFields, type Event, type Value } from './event/event.ts'
 import { textOf } from './event/template.ts'
-import { rubyRegExp } from './ruby-regexp.ts'
+import { rubyPattern } from './ruby-pattern.ts'
 
 export class ConditionError extends Error {}
 export type Test = (event: Event) => boolean
@@ -23,7 +23,7 @@ export function testOf(condition: Condition): Test {
       return comparison(condition.operator, condition.left, condition.right)
     case 'match': {
       const get = getterOf(condition.left)
-      const pattern = rubyRegExp(condition.pattern)
+      const pattern = rubyPattern(condition.pattern)
       const { isNegative } = condition
       return (event) => {
         const value = get(event)

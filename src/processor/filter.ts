@@ -1,5 +1,5 @@
 /** The interface of a filter, and the settings that all filters share: they add and remove fields and tags after a success. */
-import type { Logger, UserCodeRunner } from '../host/host.ts'
+import type { Logger, UserCodeRunner, Watchdog } from '../host/host.ts'
 import type { Event, Value } from './event/event.ts'
 import type { FieldReferences } from './event/field-reference.ts'
 import { Template, textOf } from './event/template.ts'
@@ -26,6 +26,8 @@ export interface PipelineContext {
   readonly shared: Map<string, unknown>
   /** `ecs_compatibility`: field names of the Elastic Common Schema, or the older ones. */
   readonly ecs: boolean
+  /** Without it, nothing stops a codec that takes too long. */
+  readonly watchdog?: Watchdog
   /** Without it, the promises and timers of `js` filters belong to the process. */
   readonly userCode?: UserCodeRunner
 }
@@ -79,6 +81,17 @@ export function decorationOf(settings: Settings, { zones }: Pick<PipelineContext
           'tags',
           (Array.isArray(present) ? present : [present]).filter((tag) => !names.includes(textOf(tag))),
         )
+    }
+  }
+}
+/** Data can make a change impossible, such as a field within a text. An input that failed would read the same event again. */
+export function withinInput(change: (event: Event) => void, logger: Logger): (event: Event) => void {
+  return (event) => {
+    try {
+      change(event)
+    } catch (error) {
+      event.tag('_inputexception')
+      logger.warn('an input cannot set a field; the event continues with a tag', { because: (error as Error).message })
     }
   }
 }

@@ -67,9 +67,11 @@ export class Grok {
 
   /** The text of each group, by its number. */
   match(text: string): readonly (string | undefined)[] | undefined {
+    return this.regExpFor(text).exec(text) ?? undefined
+  }
+  regExpFor(text: string): RegExp {
     // oxlint-disable-next-line no-control-regex -- it finds characters beyond ASCII
-    const pattern = /^[\x00-\x7f]*$/.test(text) ? this.#plain : (this.#unicode ??= this.#makeUnicode())
-    return pattern.exec(text) ?? undefined
+    return /^[\x00-\x7f]*$/.test(text) ? this.#plain : (this.#unicode ??= this.#makeUnicode())
   }
 }
 

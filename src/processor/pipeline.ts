@@ -1,7 +1,7 @@
 /** Runs a pipeline: inputs → filters → outputs. A source learns that its events are delivered when every output has accepted them. */
 import { Batches } from './batches.ts'
 import { Event, type Fields } from './event/event.ts'
-import { decorationOf } from './filter.ts'
+import { decorationOf, withinInput } from './filter.ts'
 import { filterOf, idOf, pluginIn } from './filter-plugin.ts'
 import { inputs } from './inputs/table.ts'
 import type { Pipeline, PluginNode, Statement } from './language/ast.ts'
@@ -69,7 +69,8 @@ export class RunningPipeline {
     const id = idOf(settings, statement, index)
     const type = settings.text('type')
     const tags = settings.list('tags')
-    const decorate = decorationOf(settings, this.#io)
+    const decoration = decorationOf(settings, this.#io)
+    const decorate = decoration && withinInput(decoration, this.#io.logger)
     const counts: PluginCounts = { id, name: statement.name, in: 0, out: 0, durationMs: 0 }
     const input = factory(settings, this.#io, (fields: Fields): Event => {
       const event = new Event(this.#io.references, fields, this.#io.nowMs())
@@ -148,15 +149,11 @@ export class RunningPipeline {
   /** Synchronous up to the outputs, because a section holds the events of one batch at a time. */
   async #work(): Promise<void> {
     const done: Event[] = []
-    this.#finish(this.#filters, (event) => done.push(event))
+    this.#filters.finish(this.#io.watchdog, (event) => done.push(event))
     this.stats.filtered += done.length
     for (let index = done.length - 1; index >= 0; index--) this.#routes.add(done[index])
-    this.#finish(this.#routes, () => {})
+    this.#routes.finish(this.#io.watchdog, () => {})
     await Promise.all(this.#sinks.map((sink) => this.#write(sink)))
-  }
-  #finish(section: Section, out: (event: Event) => void): void {
-    if (section.limitMs === undefined) section.work(out)
-    else while (!this.#io.watchdog(() => section.work(out), section.limitMs)) section.skip()
   }
   async #write(sink: Sink): Promise<void> {
     const { taken, counts, output } = sink

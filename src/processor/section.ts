@@ -3,8 +3,10 @@
  * or add events, which continue behind it. Pending events are not on the call stack, so after stopped work (such as a regular expression
  * that takes too long) the section continues with the next step.
  */
+import type { Watchdog } from '../host/host.ts'
 import { ConditionError, testOf, type Test } from './conditions.ts'
 import type { Event } from './event/event.ts'
+import { textOf } from './event/template.ts'
 import { expressionLimitMs, type Emit, type Filter, type PipelineContext } from './filter.ts'
 import type { BranchNode, Condition, PluginNode, Statement } from './language/ast.ts'
 import { PipelineConfigError } from './language/config-error.ts'
@@ -30,11 +32,12 @@ type Step =
 
 /** Only one call in this number is timed, because reading the clock costs more than a simple filter. */
 const timedEvery = 16
+const secondTryMs = 1_000
 
 export class Section {
   readonly plugins: PluginCounts[] = []
-  /** The time limit for one event. Undefined if nothing in this section can exceed any. */
-  readonly limitMs: number | undefined
+  /** The shortest time limit of a step. Undefined if no step can exceed any. */
+  readonly #limitMs: number | undefined
   readonly #steps: Step[] = []
   readonly #context: PipelineContext
   /** The pending events, the next one at the end, and the current step of each. */
@@ -43,8 +46,6 @@ export class Section {
   /** The current event and its step. */
   #current: Event | undefined
   #at = 0
-  /** The event and the step that were stopped last. */
-  #suspect: { readonly event: Event; readonly at: number } | undefined
   #made: Event[] = []
   readonly #emit: Emit = (event) => void this.#made.push(event)
 
@@ -64,7 +65,7 @@ export class Section {
       if (filter.limitMs !== undefined) limits.push(filter.limitMs)
     }
     for (const statement of statements) add(statement)
-    this.limitMs = limits.length === 0 ? undefined : Math.min(...limits)
+    this.#limitMs = limits.length === 0 ? undefined : Math.min(...limits)
   }
   #branch({ cases, otherwise }: BranchNode, add: (statement: Statement) => void, limits: number[]): void {
     const tests = cases.map(({ condition }) => compiled(condition))
@@ -88,29 +89,36 @@ export class Section {
     this.#events.push(event)
     this.#places.push(0)
   }
-  /** Processes every event to the end of the section. After stopped work, the next call continues. */
-  work(out: Emit): void {
+  /** Processes every event to the end of the section, within the time limits of its steps. */
+  finish(watchdog: Watchdog, out: Emit): void {
+    const limitMs = this.#limitMs
+    if (limitMs === undefined) return this.work(out)
     while (this.#events.length > 0) {
-      this.#current = this.#events.pop()!
-      this.#at = this.#places.pop()!
-      this.#walk(this.#current, out)
-      this.#current = undefined
+      // The work pauses between two events early enough, so that only a single slow event reaches the limit.
+      const untilMs = this.#context.monotonicMs() + limitMs / 8
+      if (!watchdog(() => this.work(out, untilMs), limitMs)) this.#recover(watchdog, limitMs)
     }
   }
-  #walk(event: Event, out: Emit): void {
-    const steps = this.#steps
-    while (this.#at < steps.length) {
-      const step = steps[this.#at]
-      if (step.kind === 'jump') this.#at = step.to
-      else if (step.kind === 'branch') this.#at = this.#choose(event, step)
-      else {
-        this.#run(event, step)
-        this.#at++
-        if (this.#made.length > 0) this.#goOn(this.#made, this.#at)
-      }
-      if (event.isCancelled) return
+  /** The same without time limits, or up to the first event that ends after `untilMs`. */
+  work(out: Emit, untilMs?: number): void {
+    while (this.#events.length > 0) {
+      const event = (this.#current = this.#events.pop()!)
+      this.#at = this.#places.pop()!
+      while (this.#at < this.#steps.length && !event.isCancelled) this.#step(event)
+      if (!event.isCancelled) out(event)
+      this.#current = undefined
+      if (untilMs !== undefined && this.#context.monotonicMs() > untilMs) return
     }
-    out(event)
+  }
+  #step(event: Event): void {
+    const step = this.#steps[this.#at]
+    if (step.kind === 'jump') this.#at = step.to
+    else if (step.kind === 'branch') this.#at = this.#choose(event, step)
+    else {
+      this.#run(event, step)
+      this.#at++
+      if (this.#made.length > 0) this.#goOn(this.#made, this.#at)
+    }
   }
   #goOn(made: Event[], at: number): void {
     for (let index = made.length - 1; index >= 0; index--) {
@@ -136,11 +144,17 @@ export class Section {
     counts.out += this.#made.length + (event.isCancelled ? 0 : 1)
     if (isTimed) counts.durationMs += (this.#context.monotonicMs() - begun) * timedEvery
   }
-  #choose(event: Event, { tests, targets }: Extract<Step, { kind: 'branch' }>): number {
+  #choose(event: Event, { tests, targets, end }: Extract<Step, { kind: 'branch' }>): number {
     try {
       for (let index = 0; index < tests.length; index++) if (tests[index](event)) return targets[index]
     } catch (error) {
-      if (!(error instanceof ConditionError)) throw error
+      if (!(error instanceof ConditionError)) {
+        event.tag('_conditionexception')
+        this.#context.logger.warn('a condition failed; the event skips all its branches and continues with a tag', {
+          because: (error as Error).message,
+        })
+        return end
+      }
       this.#context.logger.warn(
         'dropping an event, because a condition cannot compare its fields; test the field first: if [field] and …',
         {
@@ -153,35 +167,44 @@ export class Section {
   }
 
   /**
-   * The work took too long and was stopped. A large batch may just be slow, so the step is repeated for this event alone with the full time
-   * limit. If it is stopped again, the event skips the step.
+   * The work was stopped after `usedMs`. The step gets a second try, because its own limit may be longer, or the whole process was paused.
+   * If it is stopped again, the event skips the step.
    */
-  skip(): void {
+  #recover(watchdog: Watchdog, usedMs: number): void {
     const event = this.#current
     if (!event) return
     this.#current = undefined
+    this.#made = []
     const at = this.#at
-    if (this.#suspect?.event !== event || this.#suspect.at !== at) {
-      this.#suspect = { event, at }
-      this.#made = []
-      return this.#goOn([event], at)
+    const step = this.#steps[at] as Step | undefined
+    const ownMs = (step?.kind === 'plugin' ? step.filter.limitMs : undefined) ?? expressionLimitMs
+    if (step && !watchdog(() => this.#step(event), ownMs > usedMs ? ownMs : Math.min(ownMs, secondTryMs))) {
+      const name = step.kind === 'plugin' ? step.counts.name : 'condition'
+      this.#context.logger.warn('a filter took too long for an event and was stopped; the event continues with a tag', {
+        filter: name,
+        message: textOf(event.get('message') ?? null).slice(0, 200),
+      })
+      if (step.kind === 'plugin' && step.filter.timedOut) step.filter.timedOut(event)
+      else event.tag(`_${name}timeout`)
+      this.#at = step.kind === 'branch' ? step.end : at + 1
+      this.#goOn(this.#made, this.#at)
     }
-    const step = this.#steps[at]
-    const name = step.kind === 'plugin' ? step.counts.name : 'condition'
-    this.#context.logger.warn('a filter took too long for an event and was stopped; the event continues with a tag', {
-      filter: name,
-      message: String(event.get('message')).slice(0, 200),
-    })
-    if (step.kind === 'plugin' && step.filter.timedOut) step.filter.timedOut(event)
-    else event.tag(`_${name}timeout`)
-    this.#goOn([event, ...this.#made], step.kind === 'branch' ? step.end : at + 1)
+    this.#goOn([event], this.#at)
   }
 
   /** Lets each plugin emit the events that it holds back, and calls `work` after each one. */
   *flush(isFinal: boolean): Generator<void> {
     for (const [at, step] of this.#steps.entries()) {
       if (step.kind !== 'plugin' || !step.filter.flush) continue
-      step.filter.flush(this.#emit, isFinal)
+      try {
+        step.filter.flush(this.#emit, isFinal)
+      } catch (error) {
+        this.#context.logger.error('a filter failed to emit an event that it held back', {
+          filter: step.counts.name,
+          id: step.counts.id,
+          because: (error as Error).message,
+        })
+      }
       if (this.#made.length === 0) continue
       step.counts.out += this.#made.length
       this.#goOn(this.#made, at + 1)

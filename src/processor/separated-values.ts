@@ -9,6 +9,7 @@ export function separatedValues(text: string, separator = ',', quote = '"'): (st
   const values: (string | undefined)[] = []
   if (text.startsWith(rowEnd)) return values
   let at = 0
+  let newline = text.indexOf(rowEnd)
   for (;;) {
     if (quote !== '' && text.startsWith(quote, at)) {
       let value = ''
@@ -24,7 +25,7 @@ export function separatedValues(text: string, separator = ',', quote = '"'): (st
       if (at < text.length && !text.startsWith(separator, at) && !text.startsWith(rowEnd, at)) return undefined
     } else {
       const next = text.indexOf(separator, at)
-      const newline = text.indexOf(rowEnd, at)
+      if (newline >= 0 && newline < at) newline = text.indexOf(rowEnd, at)
       const end = Math.min(next < 0 ? text.length : next, newline < 0 ? text.length : newline)
       const value = text.slice(at, end)
       if ((quote !== '' && value.includes(quote)) || /[\r\n]/.test(value)) return undefined

@@ -1,5 +1,5 @@
 /** An event with the fields that Filebeat gives it. */
-import { putMember, writeJson } from '../text/json.ts'
+import { depthMax, putMember, writeJson } from '../text/json.ts'
 import { Float } from '../text/numbers.ts'
 import { isoTime } from '../wire/calendar.ts'
 import type { Fields, Value } from './value.ts'
@@ -224,9 +224,10 @@ export function fieldAt(fields: Fields, path: string): Value | undefined {
   }
   return at
 }
-/** Returns false, and changes nothing, if a part of the path is not an object. */
+/** Returns false, and changes nothing, if a part of the path is not an object, or the path has too many parts. */
 export function putAt(fields: Fields, path: string, value: Value): boolean {
   const names = path.split('.')
+  if (names.length > depthMax) return false
   const last = names.pop()!
   let at = fields
   for (const name of names) {

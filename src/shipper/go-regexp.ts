@@ -1,73 +1,81 @@
-/** Regular expressions in Go's syntax. */
+/** Regular expressions in Go's syntax, which is that of RE2. They take linear time. */
+import { RE2JS } from 're2js'
+import { Pattern } from '../text/pattern.ts'
 import { ShipperConfigError } from './settings.ts'
 
+/** `hasGroups`: the texts of the groups are used. */
+export function goRegExp(source: string, setting: string, { hasGroups = false } = {}): Pattern {
+  const native = inJavaScript(source)
+  try {
+    // The two engines disagree on what a repeated group has captured.
+    return new Pattern(hasGroups && /\)[*+?{]/.test(source) ? undefined : native, RE2JS.compile(source), ['^'])
+  } catch (cause) {
+    // Go has no look-arounds and back references. They are accepted in patterns that are quick on usual lines.
+    const beyondGo = native && /\(\?<?[=!]|\\[1-9]/.test(source) ? new Pattern(native, undefined, ['^']) : undefined
+    if (beyondGo?.surelyEnds(usualLength)) return beyondGo
+    const reason = (cause as Error).message.replace('error parsing regexp: ', '')
+    throw new ShipperConfigError(`${setting}: '${source}' is not a regular expression of Go (RE2): ${reason}`, { cause })
+  }
+}
+const usualLength = 4_096
+
+/** Replaces all matches. `$1`, `${1}` and `${name}` in the template are the texts of groups. */
+export function goReplace(pattern: Pattern, text: string, template: string): string {
+  let end = -1
+  return pattern.replace(text, ({ index, groups, named }) => {
+    const isAdjacent = groups[0] === '' && index === end
+    end = index + groups[0]!.length
+    // Go ignores an empty match directly behind another match.
+    if (isAdjacent) return ''
+    return template.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (_, short: string | undefined, long: string | undefined) => {
+      const name = short ?? long
+      return name === undefined ? '$' : ((/^(?:0|[1-9]\d*)$/.test(name) ? groups[Number(name)] : named(name)) ?? '')
+    })
+  })
+}
+
+const blanks = '\\t\\n\\f\\r '
 const classes: Readonly<Record<string, string>> = {
   alpha: 'A-Za-z',
   digit: '0-9',
   alnum: 'A-Za-z0-9',
   upper: 'A-Z',
   lower: 'a-z',
-  space: '\\t\\n\\v\\f\\r ',
-  punct: '!-\\/:-@\\[-`{-~',
-  word: '0-9A-Za-z_',
-  xdigit: '0-9A-Fa-f',
+  space: `${blanks}\\v`,
   blank: ' \\t',
-  cntrl: '\\x00-\\x1f\\x7f',
-  print: ' -~',
-  graph: '!-~',
-  ascii: '\\x00-\\x7f',
+  xdigit: '0-9A-Fa-f',
 }
-const token =
-  /\\Q([^]*?)(?:\\E|$)|\\[pP](?:\{[^}]*\}|[A-Z])|\\x\{[\da-fA-F]+\}|\\[^]|\[\^?\]?(?:\[:\^?\w+:\]|\\[^]|[^\]\\])*\]|\(\?[^:=!<P)]*[:)]|\(\?P</g
+const tokens = /\\[^]|\[\^?\]?(?:\[:\^?\w+:\]|\\[^]|[^\]\\])*\]|\(\?(?:P?<\w+>|<?[=!]|[^])|\{\d+(?:,\d*)?\}|[^]/gu
+const hex = (sign: string): string => `\\x${sign.charCodeAt(0).toString(16)}`
 
-export function goRegExp(source: string, setting: string, moreFlags = ''): RegExp {
-  const refuse = (reason: string, cause?: unknown): never => {
-    throw new ShipperConfigError(`${setting}: '${source}' is not a supported regular expression: ${reason}`, { cause })
-  }
-  const [head, letters] = /^\(\?([ims]+)\)/.exec(source) ?? ['', '']
-  const flags = new Set(letters + moreFlags)
-  const needsUnicode = /\\[pP]|\\x\{/.test(source)
-  if (needsUnicode) flags.add('u')
-  let pattern = ''
-  let from = 0
-  const rest = source.slice(head.length)
-  // Without the flag s, `.` excludes only \n in Go. JavaScript excludes other line ends, too.
-  const dots = (plain: string): string => (flags.has('s') ? plain : plain.replaceAll('.', '[^\\n]'))
-  for (const match of rest.matchAll(token)) {
-    pattern += dots(rest.slice(from, match.index)) + translated(match[0], match[1], needsUnicode, refuse)
-    from = match.index + match[0].length
-  }
-  pattern += dots(rest.slice(from))
+/** The same pattern for JavaScript's engine. Undefined for unusual syntax, whose meaning may differ there. */
+function inJavaScript(source: string): RegExp | undefined {
+  const ignoresCase = source.startsWith('(?i)')
+  // Without case, JavaScript counts ſ and the Kelvin sign as parts of words.
+  if (ignoresCase && /\\[bB]/.test(source)) return undefined
+  const parts = (source.slice(ignoresCase ? 4 : 0).match(tokens) ?? []).map(translated)
   try {
-    return new RegExp(pattern, [...flags].join(''))
-  } catch (error) {
-    return refuse((error as Error).message.replace(/^.*: /s, ''), error)
+    return parts.includes(undefined) ? undefined : new RegExp(parts.join(''), ignoresCase ? 'iu' : 'u')
+  } catch {
+    return undefined
   }
 }
-function translated(part: string, quoted: string | undefined, isUnicode: boolean, refuse: (reason: string) => never): string {
-  if (quoted !== undefined) return quoted.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
-  if (part === '(?P<') return '(?<'
-  if (part === '(?:') return part
-  if (part.startsWith('(?')) return refuse(`${part} is supported only at its beginning`)
-  if (part.startsWith('['))
-    return part.replace(/^\[(\^?)\]/, '[$1\\]').replace(/\[:(\^?)(\w+):\]/g, (whole, not: string, name: string) => {
-      const members = Object.hasOwn(classes, name) ? classes[name] : refuse(`unknown class ${whole}`)
-      return not === '' ? members : refuse(`${whole}: only a whole class can be negated, as [^…]`)
-    })
-  if (part === '\\A') return '(?<![^])'
-  if (part === '\\z') return '(?![^])'
-  if (part === '\\a') return '\\x07'
-  if (/^\\[pP][A-Z]$/.test(part)) return `${part.slice(0, 2)}{${part[2]}}`
-  if (part.startsWith('\\x{')) return `\\u${part.slice(2)}`
-  // With the flag u, JavaScript allows a backslash only before characters that need one.
-  return isUnicode && /^\\[^\w^$\\.*+?()[\]{}|/-]$/.test(part) ? part[1] : part
+function translated(token: string): string | undefined {
+  if (token === '.') return '[^\\n]'
+  if (token === '\\s' || token === '\\S') return `[${token === '\\S' ? '^' : ''}${blanks}]`
+  // JavaScript also finds `\B` between the two halves of a surrogate pair.
+  if (token.startsWith('\\')) return /[b1-9]/.test(token[1]) ? token : escaped(token)
+  if (token.startsWith('(?')) return /[:>=!]$/.test(token) ? token.replace('(?P<', '(?<') : undefined
+  if (/^\{0\d|,0\d/.test(token)) return undefined
+  if (/^[{}\]]$/.test(token)) return hex(token)
+  if (!token.startsWith('[')) return token
+  const members = (token.slice(1, -1).match(/\[:(?:\w+:\]-?)?|\\s-?|\\[^]|[^]/gu) ?? []).map(member)
+  return members.includes(undefined) || /^\[\^?\]|-\\s|-\[:|^\[$/.test(token) ? undefined : `[${members.join('')}]`
 }
-
-/** Converts `$1`, `${1}` and `${name}` to JavaScript's form. */
-export function goReplacement(text: string): string {
-  return text.replace(/\$\$|\$(?:(\w+)|\{(\w+)\})|\$/g, (_, short: string | undefined, long: string | undefined) => {
-    const name = short ?? long
-    if (name === undefined) return '$$'
-    return /^\d+$/.test(name) ? (name === '0' ? '$&' : `$${name}`) : `$<${name}>`
-  })
+function member(token: string): string | undefined {
+  if (token === '\\s') return blanks
+  if (token.startsWith('[:')) return Object.hasOwn(classes, token.slice(2, -2)) ? classes[token.slice(2, -2)] : undefined
+  return token.startsWith('\\') ? escaped(token) : token
 }
+const escaped = (token: string): string | undefined =>
+  /^\\[dDwWtnrf]$/.test(token) ? token : /^\\[ -/:-@[-`{-~]$/.test(token) ? hex(token[1]) : undefined

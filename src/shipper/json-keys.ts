@@ -1,4 +1,5 @@
 /** Copies the fields of a JSON object into an event. */
+import { depthMax } from '../text/json.ts'
 import { define, fieldAt, isFields, mergeInto, removeAt, type Fields, type ShippedEvent, type Value } from './event.ts'
 
 interface JsonKeysOptions {
@@ -47,16 +48,17 @@ export function takeDocumentId(event: ShippedEvent, json: Fields, field: string)
   ;(event.metadata ??= {})['_id'] = id
 }
 
-/** Returns an error message if two names refer to the same field. */
-function expand(fields: Fields): string | undefined {
+/** Returns an error message if two names refer to the same field, or a name has too many parts. */
+function expand(fields: Fields, depth = 0): string | undefined {
   for (const [name, value] of Object.entries(fields)) {
+    const parts = name.split('.')
+    if (depth + parts.length > depthMax) return `cannot expand "${name.slice(0, 100)}": more than ${depthMax} levels`
     if (isFields(value)) {
-      const mistake = expand(value)
+      const mistake = expand(value, depth + parts.length)
       if (mistake !== undefined) return mistake
     }
-    if (!name.includes('.')) continue
+    if (parts.length === 1) continue
     delete fields[name]
-    const parts = name.split('.')
     const last = parts.pop()!
     let at = fields
     for (const part of parts) {

@@ -1,4 +1,7 @@
+import type { Pattern } from '../../text/pattern.ts'
+import type { PipelineContext } from '../filter.ts'
 import { Grok, patternsFor, readPatterns } from '../grok.ts'
+import { patternOf } from '../ruby-pattern.ts'
 import { shortText, fieldsOfText, type Codec, type CodecFactory, type EmitFields } from './codec-interface.ts'
 import { charsetOf } from './charset.ts'
 import { Lines } from './lines.ts'
@@ -10,9 +13,9 @@ export const multiline: CodecFactory = (settings, context) => {
   const patterns = new Map(patternsFor(context.ecs))
   for (const path of settings.list('patterns_dir'))
     for (const text of context.readTexts(path, '*')) for (const [name, pattern] of readPatterns(text)) patterns.set(name, pattern)
-  let pattern: Grok
+  let matches: (line: string) => boolean
   try {
-    pattern = new Grok(source, patterns)
+    matches = matcherOf(new Grok(source, patterns), context)
   } catch (error) {
     return settings.fail(`pattern: ${(error as Error).message}`, error)
   }
@@ -43,7 +46,7 @@ export const multiline: CodecFactory = (settings, context) => {
     }
     const isFull = (): boolean => gathered.length > linesMax || size >= bytesMax
     const take = (line: string, emit: EmitFields): void => {
-      const belongs = (pattern.match(line) !== undefined) !== isNegated
+      const belongs = matches(line) !== isNegated
       if (!joinsNext && (!belongs || isFull())) {
         end(emit)
         chunks = 1
@@ -75,4 +78,29 @@ export const multiline: CodecFactory = (settings, context) => {
     }
   }
   return make
+}
+
+const limitMs = 2_000
+
+/** A line that takes too long does not match. It gets a second try, because the whole process may have been paused. */
+function matcherOf(grok: Grok, { watchdog, logger }: PipelineContext): (line: string) => boolean {
+  const known = new Map<RegExp, Pattern>()
+  return (line) => {
+    const native = grok.regExpFor(line)
+    const pattern = known.get(native) ?? known.set(native, patternOf(native, { isForLines: true })).get(native)!
+    if (!watchdog || pattern.surelyEnds(line.length)) return pattern.test(line)
+    let hasMatched = false
+    const test = (): void => void (hasMatched = pattern.test(line))
+    let because = `it takes more than ${limitMs} ms`
+    try {
+      if (watchdog(test, limitMs) || watchdog(test, limitMs)) return hasMatched
+    } catch (error) {
+      because = (error as Error).message
+    }
+    logger.warn('the pattern of a multiline codec fails on a line, which counts as no match; simplify the pattern', {
+      because,
+      line: line.slice(0, 200),
+    })
+    return false
+  }
 }

@@ -1,4 +1,5 @@
 /** References to fields: `[a][b]` is a field within a field, `a` or `[a]` a top-level one. */
+import { depthMax } from '../../text/json.ts'
 
 export class FieldReferenceError extends Error {}
 
@@ -21,6 +22,8 @@ export class FieldReferences {
 function parse(reference: string): readonly string[] {
   if (!reference.includes('[') && !reference.includes(']')) return [reference]
   if (!/^(?:\[[^\][]+\])+$/.test(reference))
-    throw new FieldReferenceError(`${reference} is not a reference to a field; write [outer][inner]`)
-  return reference.slice(1, -1).split('][')
+    throw new FieldReferenceError(`${reference.slice(0, 200)} is not a reference to a field; write [outer][inner]`)
+  const path = reference.slice(1, -1).split('][')
+  if (path.length > depthMax) throw new FieldReferenceError(`${reference.slice(0, 100)}… has more than ${depthMax} levels`)
+  return path
 }

@@ -49,38 +49,39 @@ export const js: FilterFactory = (settings, context) => {
   }
   const code = compiled(text ?? context.readText(path!))
   const state: Record<string, unknown> = { params }
-  /** Timers and promises emit events between two calls of the filter. */
-  let emitted: Event[] = []
-  const keep = (fields: object): void => {
-    const value = valueOf(fields)
-    if (!isFields(value)) throw new TypeError('emit takes an object with the fields of an event')
-    if (emitted.length >= emittedMax) throw new RangeError(`the code emits more than ${emittedMax} events at once`)
-    emitted.push(new Event(context.references, value, context.nowMs()))
-  }
+  /** The events that timers and promises emit after the code has returned. */
+  const late: Event[] = []
   const flush = (emit: Emit): void => {
-    if (emitted.length === 0) return
-    for (const event of emitted) emit(event)
-    emitted = []
+    if (late.length > 0) for (const event of late.splice(0)) emit(event)
   }
-  const run = (source: Code, event: Event): void => {
-    const work = (): void => void source(objectOf(event), state, keep)
-    if (userCode) userCode.run(work)
-    else work()
+  const run = (source: Code, event: Event, emit: Emit): void => {
+    let [count, isOver] = [0, false]
+    const emitFields = (fields: object): void => {
+      const value = valueOf(fields)
+      if (!isFields(value)) throw new TypeError('emit takes an object with the fields of an event')
+      if ((isOver ? late.length : count++) >= emittedMax) throw new RangeError(`the code emits more than ${emittedMax} events at once`)
+      const made = new Event(context.references, value, context.nowMs())
+      if (isOver) late.push(made)
+      else emit(made)
+    }
+    const work = (): void => void source(objectOf(event), state, emitFields)
+    try {
+      if (userCode) userCode.run(work)
+      else work()
+    } finally {
+      isOver = true
+    }
   }
   const init = settings.text('init')
-  if (init !== undefined) run(compiled(init), new Event(context.references, {}, context.nowMs()))
-  emitted = []
+  if (init !== undefined) run(compiled(init), new Event(context.references, {}, context.nowMs()), () => {})
   const filter: Filter = (event, emit) => {
-    flush(emit)
     try {
-      run(code, event)
+      run(code, event, emit)
       return true
     } catch (error) {
       log('the code of a js filter failed', error)
       for (const tag of failureTags) event.tag(tag)
       return false
-    } finally {
-      flush(emit)
     }
   }
   return Object.assign(filter, { limitMs, flush, close: () => userCode?.close() })

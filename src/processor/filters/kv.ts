@@ -1,7 +1,13 @@
+import { linearMatches, type Match } from '../../text/pattern.ts'
 import { fieldOf, putField, type Event, type Fields, type Value } from '../event/event.ts'
 import { Template } from '../event/template.ts'
 import type { Filter, FilterFactory } from '../filter.ts'
+import { linearOf, rubyPattern } from '../ruby-pattern.ts'
 import { rubyRegExp } from '../ruby-regexp.ts'
+
+/** Each backslash can double the work of JavaScript's engine, and a long word takes quadratic time. */
+const isUnusual = (text: string): boolean => text.length > 4_096 || /^(?:[^\\]*\\){8}/.test(text)
+const levelsMax = 100
 
 /** Extracts `key=value` pairs from a text. */
 export const kv: FilterFactory = (settings, { zones, logger }) => {
@@ -31,10 +37,10 @@ export const kv: FilterFactory = (settings, { zones, logger }) => {
     const trimmed = settings.text(`trim_${kind}`)
     const removed = settings.text(`remove_char_${kind}`)
     const transform = settings.choice(`transform_${kind}`, ['', 'lowercase', 'uppercase', 'capitalize'], '')
-    const trim = trimmed === undefined ? undefined : rubyRegExp(`^[${trimmed}]+|[${trimmed}]+$`, {}, 'g')
+    const trim = trimmed === undefined ? undefined : rubyPattern(`^[${trimmed}]+|[${trimmed}]+$`)
     const remove = removed === undefined ? undefined : rubyRegExp(`[${removed}]`, {}, 'g')
     return (text) => {
-      if (trim) text = text.replace(trim, '')
+      if (trim) text = trim.replace(text, () => '')
       if (remove) text = text.replace(remove, '')
       if (transform === 'lowercase') return text.toLowerCase()
       if (transform === 'uppercase') return text.toUpperCase()
@@ -70,23 +76,27 @@ export const kv: FilterFactory = (settings, { zones, logger }) => {
   } catch (error) {
     return settings.fail((error as Error).message, error)
   }
-  const hasPair = rubyRegExp(assignment)
+  const hasPair = rubyPattern(assignment)
+  const linear = linearOf(pattern)
+  const pairsIn = (text: string): Iterable<Match['groups']> =>
+    linear && isUnusual(text) ? Array.from(linearMatches(linear, text), ({ groups }) => groups) : text.matchAll(pattern)
 
-  const parse = (event: Event, text: string, found: Fields): Fields => {
+  const parse = (event: Event, text: string, found: Fields, level = 0): Fields => {
     if (!hasPair.test(text)) return found
     const [wanted, unwanted] = [included, excluded].map((names) => names.map((name) => name.of(event)))
-    for (const [, rawKey, ...candidates] of text.matchAll(pattern)) {
+    for (const [, rawKey, ...candidates] of pairsIn(text)) {
       const raw = candidates.find((candidate) => candidate !== undefined) ?? ''
       if (raw === '' && !allowsEmpty) continue
-      const plain = keyOf(rawKey)
+      const plain = keyOf(rawKey!)
       if ((wanted.length > 0 && !wanted.includes(plain)) || unwanted.includes(plain)) continue
       const name = prefix.of(event) + plain
       const known = fieldOf(found, name)
       const text = valueOf(raw)
       if (!allowsDuplicates && (Array.isArray(known) || typeof known === 'string') && known.includes(text)) continue
-      const inner = isRecursive ? parse(event, text, {}) : {}
+      const inner = isRecursive && level < levelsMax ? parse(event, text, {}, level + 1) : {}
       const value: Value = Object.keys(inner).length > 0 ? inner : text
-      putField(found, name, known === undefined ? value : Array.isArray(known) ? [...known, value] : [known, value])
+      if (Array.isArray(known)) known.push(value)
+      else putField(found, name, known === undefined ? value : [known, value])
     }
     return found
   }

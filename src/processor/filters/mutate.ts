@@ -1,7 +1,8 @@
+import type { Match, Pattern } from '../../text/pattern.ts'
 import { copyOf, isFields, putField, type Event, type Fields, type Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import { expressionLimitMs, mapTexts, type Filter, type FilterFactory } from '../filter.ts'
-import { rubyRegExp } from '../ruby-regexp.ts'
+import { rubyPattern } from '../ruby-pattern.ts'
 import { converted, isConversion } from './convert.ts'
 
 type Change = (event: Event) => void
@@ -37,9 +38,6 @@ export const mutate: FilterFactory = (settings, { zones, logger }) => {
   eachField('uppercase', (text) => text.toUpperCase())
   eachField('capitalize', (text) => text.slice(0, 1).toUpperCase() + text.slice(1).toLowerCase())
   eachField('lowercase', (text) => text.toLowerCase())
-  // As Ruby: blanks of ASCII, and the zero byte.
-  // oxlint-disable-next-line no-control-regex
-  const strip = (text: string): string => text.replace(/^[\0\t-\r ]+|[\0\t-\r ]+$/g, '')
   for (const field of settings.list('strip'))
     changes.push((event) => {
       const value = event.get(field)
@@ -82,6 +80,15 @@ export const mutate: FilterFactory = (settings, { zones, logger }) => {
   })
 }
 
+/** As Ruby: removes blanks of ASCII, and the zero byte. */
+function strip(text: string): string {
+  let [from, to] = [0, text.length]
+  while (from < to && stripped.includes(text[from])) from++
+  while (to > from && stripped.includes(text[to - 1])) to--
+  return text.slice(from, to)
+}
+const stripped = '\0\t\n\v\f\r '
+
 function put(event: Event, field: string, value: Value | undefined): void {
   if (value !== undefined) event.set(field, value)
 }
@@ -103,7 +110,7 @@ function merge(event: Event, into: string, fields: readonly string[]): void {
     if (isFields(own)) for (const name of Object.keys(added as Fields)) putField(own, name, copyOf((added as Fields)[name]))
     else {
       const more = listOf(added).map(copyOf)
-      if (Array.isArray(own)) own.push(...more)
+      if (Array.isArray(own)) for (const item of more) own.push(item)
       else event.set(into, [...listOf(own), ...more])
     }
   }
@@ -118,29 +125,30 @@ function substitutions(list: readonly string[], template: (text: string) => Temp
   for (let at = 0; at < list.length; at += 3) {
     const [field, expression, replacement] = list.slice(at, at + 3)
     const source = template(expression)
-    let fixed: RegExp | undefined
+    let known: { readonly source: string; readonly pattern: Pattern } | undefined
     if (source.isPlain)
       try {
-        fixed = rubyRegExp(expression, {}, 'g')
+        known = { source: expression, pattern: rubyPattern(expression) }
       } catch (error) {
         fail(`gsub: ${(error as Error).message}`)
       }
     const by = template(replacement)
     changes.push((event) => {
-      const pattern = fixed ?? rubyRegExp(source.of(event), {}, 'g')
+      const own = source.of(event)
+      if (known?.source !== own) known = { source: own, pattern: rubyPattern(own) }
+      const { pattern } = known
       const text = by.of(event)
       put(
         event,
         field,
-        mapTexts(event.get(field), (value) => value.replace(pattern, (...match: unknown[]) => replaced(text, match))),
+        mapTexts(event.get(field), (value) => pattern.replace(value, (match) => replaced(text, match))),
       )
     })
   }
   return changes
 }
-function replaced(replacement: string, match: readonly unknown[]): string {
-  const groups = match.at(-1) as Readonly<Record<string, string | undefined>> | undefined
+function replaced(replacement: string, { groups, named }: Match): string {
   return replacement.replace(/\\(?:k<(\w+)>|([0-9&\\]))/g, (_, name: string | undefined, sign: string) =>
-    name !== undefined ? (groups?.[name] ?? '') : sign === '\\' ? '\\' : String(match[sign === '&' ? 0 : Number(sign)] ?? ''),
+    name !== undefined ? (named(name) ?? '') : sign === '\\' ? '\\' : (groups[sign === '&' ? 0 : Number(sign)] ?? ''),
   )
 }

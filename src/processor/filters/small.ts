@@ -4,6 +4,7 @@ import { isFields, type Event, type Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import { expressionLimitMs, wantsEcs, type Filter, type FilterFactory } from '../filter.ts'
 import { rubyRegExp } from '../ruby-regexp.ts'
+import { rubyPattern } from '../ruby-pattern.ts'
 
 /** Drops the event, or a percentage of all events. */
 export const drop: FilterFactory = (settings, { random }) => {
@@ -149,7 +150,7 @@ export const prune: FilterFactory = (settings, { zones }) => {
   const matcher = (text: string): Matches => {
     const template = new Template(text, zones)
     if (interpolates && !template.isPlain) return (event, value) => rubyRegExp(template.of(event)).test(value)
-    const pattern = rubyRegExp(text)
+    const pattern = rubyPattern(text)
     return (_, value) => pattern.test(value)
   }
   const names = (setting: string, otherwise: readonly string[]): Matches[] => settings.list(setting, otherwise).map(matcher)

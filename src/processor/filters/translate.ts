@@ -5,7 +5,7 @@ import { copyOf, isFields, type Event, type Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import { expressionLimitMs, wantsEcs, type Filter, type FilterFactory } from '../filter.ts'
 import type { Setting } from '../language/ast.ts'
-import { rubyRegExp } from '../ruby-regexp.ts'
+import { rubyPattern } from '../ruby-pattern.ts'
 import { separatedValues } from '../separated-values.ts'
 
 type Dictionary = ReadonlyMap<string, Value>
@@ -99,7 +99,7 @@ export const translate: FilterFactory = (settings, context) => {
 
 function lookupIn(dictionary: Dictionary, isExact: boolean, isPattern: boolean): Lookup {
   if (isPattern) {
-    const patterns = [...dictionary].map(([key, value]) => [rubyRegExp(key), value] as const)
+    const patterns = [...dictionary].map(([key, value]) => [rubyPattern(key), value] as const)
     return (text) => patterns.find(([pattern]) => pattern.test(text))?.[1]
   }
   if (isExact) return (text) => dictionary.get(text)

@@ -25,6 +25,8 @@ interface Agent {
 }
 const other: Versioned = { name: 'Other', version: [] }
 const cacheMax = 10_000
+/** The rest of a text is ignored: many of the expressions take quadratic time. */
+const lengthMax = 1_024
 
 /** Parses the user agent of a browser into browser, system and device. */
 export const useragent: FilterFactory = (settings, context) => {
@@ -70,7 +72,7 @@ export const useragent: FilterFactory = (settings, context) => {
     const given = event.get(source)
     const text = Array.isArray(given) ? given[0] : given
     if (typeof text !== 'string' || text === '') return false
-    const { browser, os, device } = agentOf(text)
+    const { browser, os, device } = agentOf(text.slice(0, lengthMax))
     if (target === source) event.remove(source)
     event.set(names.name, browser.name)
     event.set(names.device, device)

@@ -4,7 +4,8 @@ import { charsetOf } from '../codecs/charset.ts'
 import { codecOf } from '../codecs/codec.ts'
 import { Lines } from '../codecs/lines.ts'
 import type { Event, Fields } from '../event/event.ts'
-import { wantsEcs } from '../filter.ts'
+import { wantsEcs, withinInput } from '../filter.ts'
+import { textOf } from '../event/template.ts'
 import { filterOf } from '../filter-plugin.ts'
 import type { Setting } from '../language/ast.ts'
 import type { Deliver } from '../deliver.ts'
@@ -16,6 +17,8 @@ const priorityOtherwise = 13
 const failureTag = '_grokparsefailure_sysloginput'
 /** The number of datagrams that may wait. Further ones are dropped. */
 const waitingMax = 2_000
+const usualLength = 2_048
+const limitMs = 2_000
 
 /** Receives syslog messages (RFC 3164) over UDP and TCP on one port. */
 export const syslog: InputFactory = (settings, io, make) => {
@@ -72,9 +75,19 @@ export const syslog: InputFactory = (settings, io, make) => {
     timezone: settings.get('timezone'),
   })
 
-  const interpret = (event: Event): Event => {
+  const hasOwnPattern = settings.has('grok_pattern')
+  /** The watchdog costs more than the usual pattern needs for a usual line. */
+  const match = (event: Event): boolean => {
+    if (!hasOwnPattern && textOf(event.get(field) ?? null).length <= usualLength) return grok(event, () => {})
+    let isRead = false
+    const work = (): void => void (isRead = grok(event, () => {}))
+    // The whole process may have been paused during the first try.
+    if (!io.watchdog(work, limitMs) && !io.watchdog(work, limitMs)) grok.timedOut?.(event)
+    return isRead
+  }
+  const interpret = withinInput((event) => {
     if (ecs) event.set('[event][original]', event.get(field) ?? null)
-    const isRead = grok(event, () => {})
+    const isRead = match(event)
     const priority = isRead ? Number(event.get(names.priority) ?? priorityOtherwise) : priorityOtherwise
     const [facility, severity] = [priority >> 3, priority & 7]
     event.set(names.priority, priority)
@@ -90,13 +103,14 @@ export const syslog: InputFactory = (settings, io, make) => {
       if (severityLabels[severity] !== undefined) event.set(names.severityLabel, severityLabels[severity])
     }
     if (ecs && serviceType !== '' && !event.has('[service][type]')) event.set('[service][type]', serviceType)
-    return event
-  }
+  }, logger)
   const eventsOf = (message: Uint8Array, from: string): Event[] => {
     const events: Event[] = []
     const take = (fields: Fields): void => {
       putMissing(fields, ecs ? ['host', 'ip'] : ['host'], from)
-      events.push(interpret(make(fields)))
+      const event = make(fields)
+      interpret(event)
+      events.push(event)
     }
     codec.decode(message, take)
     codec.flush(take)

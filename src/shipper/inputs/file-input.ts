@@ -7,6 +7,7 @@ import { Follower, type Closing } from '../../tailing/follower.ts'
 import { pathMatcher } from '../../tailing/patterns.ts'
 import { unrotated } from '../../tailing/rotated-names.ts'
 import { encodingOf } from '../encoding.ts'
+import type { Pattern } from '../../text/pattern.ts'
 import { goRegExp } from '../go-regexp.ts'
 import { Harvester } from '../harvester.ts'
 import type { Parser } from '../parser.ts'
@@ -43,8 +44,8 @@ export class FileInput implements Input {
   readonly scanMs: number
   readonly #context: InputContext
   readonly #paths: readonly string[]
-  readonly #excluded: readonly RegExp[]
-  readonly #included: readonly RegExp[]
+  readonly #excluded: readonly Pattern[]
+  readonly #included: readonly Pattern[]
   readonly #encoding: string | undefined
   readonly #messageBytesMax: number
   readonly #isWanted: ((text: string) => boolean) | undefined
@@ -56,7 +57,7 @@ export class FileInput implements Input {
   constructor(settings: Section, context: InputContext, type: string) {
     this.#context = context
     this.#paths = pathsOf(settings, type).map((path) => resolve(context.workingDir, path))
-    const patterns = (name: string): RegExp[] => settings.list(name).map((pattern) => goRegExp(pattern, `${settings.name}.${name}`))
+    const patterns = (name: string): Pattern[] => settings.list(name).map((pattern) => goRegExp(pattern, `${settings.name}.${name}`))
     this.#excluded = [...patterns('exclude_files'), ...patterns('prospector.scanner.exclude_files')]
     this.#included = patterns('prospector.scanner.include_files')
     const [included, excluded] = [patterns('include_lines'), patterns('exclude_lines')]

@@ -1,3 +1,4 @@
+import type { Pattern } from '../../text/pattern.ts'
 import { flag } from '../event.ts'
 import { goRegExp } from '../go-regexp.ts'
 import { firstBytes, type Message, type Parser } from '../parser.ts'
@@ -17,7 +18,7 @@ export function multiline(settings: Section, nowMs: () => number, bytesMax: numb
   if (match !== 'after' && match !== 'before') settings.fail('match', match, 'after or before')
   const isNegated = settings.boolean('negate', false)
   const separator = settings.boolean('skip_newline', false) ? '' : '\n'
-  const patternOf = (name: string): RegExp | undefined => {
+  const patternOf = (name: string): Pattern | undefined => {
     const source = settings.text(name)
     return source === undefined ? undefined : goRegExp(source, `${settings.name}.${name}`)
   }

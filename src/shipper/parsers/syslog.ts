@@ -42,10 +42,16 @@ export function parseSyslog(settings: Section, { nowMs, offsetOf }: SyslogContex
   const format = settings.text('format', 'auto')
   if (!['auto', 'rfc3164', 'rfc5424'].includes(format)) settings.fail('format', format, 'auto, rfc3164 or rfc5424')
   const zone = settings.text('timezone', 'Local')
-  return (text) =>
-    format === 'rfc5424' || (format === 'auto' && /^<\d{1,3}>[1-9]\d{0,2} [\d-]/.test(text))
-      ? rfc5424(text)
-      : rfc3164(text, nowMs(), (local) => offsetOf(zone, local))
+  return (text) => {
+    try {
+      const isNew = format === 'rfc5424' || (format === 'auto' && /^<\d{1,3}>[1-9]\d{0,2} [\d-]/.test(text))
+      return isNew ? rfc5424(text) : rfc3164(text, nowMs(), (local) => offsetOf(zone, local))
+    } catch (error) {
+      // Megabytes of structured data exhaust the stack of the regular expressions.
+      if (error instanceof RangeError) return { mistake: `the line cannot be parsed: ${error.message}` }
+      throw error
+    }
+  }
 }
 /** `length`: the length of the part that could be parsed. */
 const truncated = (length: number): { mistake: string } => ({

@@ -57,7 +57,9 @@ function deepJson(text: string, depth: number, readsArrays: boolean): { value: V
 
 export const decodeBase64Field: ProcessorFactory = (settings) =>
   decoding(settings, 'failed to decode base64 fields in processor: ', (text) => {
-    if (!/^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2,3}={0,2})?$/.test(text)) throw new Mishap('could not decode the value: it is no base64')
+    const [, digits, padding] = /^([A-Za-z\d+/]*)(={0,2})$/.exec(text) ?? []
+    if (digits === undefined || digits.length % 4 === 1 || (digits.length % 4 === 0 && padding !== ''))
+      throw new Mishap('could not decode the value: it is no base64')
     return Buffer.from(text, 'base64').toString()
   })
 export const urlDecode: ProcessorFactory = (settings) =>
@@ -112,12 +114,11 @@ function separated(text: string, separator: string, trims: boolean): string[] {
   for (let at = 0; at <= text.length;) {
     if (trims) while (text[at] === ' ' || text[at] === '\t') at++
     if (text[at] === '"') {
-      const [whole, quoted] = /^"((?:[^"]|"")*)"/.exec(text.slice(at)) ?? []
-      const next = whole === undefined ? undefined : text[at + whole.length]
-      if (quoted === undefined || (next !== undefined && next !== separator))
-        throw new Mishap(`record on line 1: a quoted value does not end`)
-      values.push(quoted.replaceAll('""', '"'))
-      at += whole!.length + 1
+      let end = text.indexOf('"', at + 1)
+      while (end >= 0 && text[end + 1] === '"') end = text.indexOf('"', end + 2)
+      if (end < 0 || (text[end + 1] ?? separator) !== separator) throw new Mishap(`record on line 1: a quoted value does not end`)
+      values.push(text.slice(at + 1, end).replaceAll('""', '"'))
+      at = end + 2
     } else {
       const end = text.indexOf(separator, at)
       values.push(text.slice(at, end < 0 ? text.length : end))

@@ -103,10 +103,11 @@ function named(keys: readonly Key[], values: readonly string[]): Map<string, Val
   return new Map(
     [...found].map(([name, value]): [string, Value] => {
       const type = types.get(name)
-      return [name, type === undefined ? value : (convertedTo(value.replace(/ +$/, ''), type) ?? value)]
+      return [name, type === undefined ? value : (convertedTo(withoutPadding(value), type) ?? value)]
     }),
   )
 }
+const withoutPadding = trimmer('right', ' ')!
 function trimmer(mode: string, characters: string): ((text: string) => string) | undefined {
   const [left, right] = [mode === 'left' || mode === 'all' || mode === 'both', mode === 'right' || mode === 'all' || mode === 'both']
   if (!left && !right && mode !== 'none' && mode !== '') return undefined

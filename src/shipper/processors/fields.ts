@@ -2,6 +2,7 @@
 import {
   addWords,
   copyOf,
+  define,
   fieldAt,
   flag,
   isFields,
@@ -13,7 +14,7 @@ import {
   type ShippedEvent,
   type Value,
 } from '../event.ts'
-import { goRegExp, goReplacement } from '../go-regexp.ts'
+import { goRegExp, goReplace } from '../go-regexp.ts'
 import type { Section } from '../settings.ts'
 import { always, Mishap, missing, together, type Processor, type ProcessorFactory } from './processor.ts'
 
@@ -98,8 +99,8 @@ function put(event: ShippedEvent, path: string, value: Value): boolean {
 export const replace: ProcessorFactory = (settings) => {
   const changes = settings.sections('fields').map((one) => ({
     field: one.text('field', ''),
-    pattern: goRegExp(one.text('pattern', ''), `${one.name}.pattern`, 'g'),
-    by: goReplacement(one.text('replacement', '')),
+    pattern: goRegExp(one.text('pattern', ''), `${one.name}.pattern`, { hasGroups: true }),
+    by: one.text('replacement', ''),
   }))
   const ignoresMissing = settings.boolean('ignore_missing', false)
   return together(settings, 'Failed to replace fields in processor: ', (event, carryOn) => {
@@ -111,7 +112,7 @@ export const replace: ProcessorFactory = (settings) => {
           throw missing(field)
         }
         if (typeof value !== 'string') throw new Mishap(`key '${field}' expected type string, but got ${typeof value}`)
-        put(event, field, value.replace(pattern, by))
+        put(event, field, goReplace(pattern, value, by))
       })
   })
 }
@@ -128,7 +129,7 @@ export const appendProcessor: ProcessorFactory = (settings) => {
     for (const field of fields) {
       const value = event.get(field)
       if (value === undefined && !ignoresMissing) throw missing(field)
-      if (value !== undefined) gathered.push(...(Array.isArray(value) ? value : [value]))
+      if (value !== undefined) for (const item of Array.isArray(value) ? value : [value]) gathered.push(copyOf(item))
     }
     gathered.push(...more)
     remove(event, target)
@@ -183,7 +184,7 @@ function casing(settings: Section, change: (text: string) => string): Processor 
           const value = at[own]
           if (changesWhole || index === parts.length - 1) {
             delete at[own]
-            at[change(own)] = value
+            define(at, change(own), value)
           }
           if (isFields(value)) at = value
           else if (index < parts.length - 1) throw new Mishap(`could not fetch value for key: ${name}, Error: key not found`)

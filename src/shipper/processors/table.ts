@@ -1,8 +1,9 @@
 /** All processors by their names in `processors:`, and the execution of a list of them. */
 import { createHash } from 'node:crypto'
+import { isNumeric } from '../../text/numbers.ts'
 import { nearest } from '../../wire/near.ts'
 import { testOf, whenOf } from '../conditions.ts'
-import { mergeInto, putAt, type Fields, type ShippedEvent } from '../event.ts'
+import { mergeInto, putAt, textOf, type Fields, type ShippedEvent } from '../event.ts'
 import { parseSyslog } from '../parsers/syslog.ts'
 import { isTree, Section, ShipperConfigError, type Setting, type SettingTree } from '../settings.ts'
 import { convert } from './convert.ts'
@@ -55,8 +56,8 @@ const fingerprint: ProcessorFactory = (settings) => {
     for (const field of fields) {
       const value = event.get(field)
       if (value === undefined && ignoresMissing) continue
-      if (value === undefined || typeof value === 'object') return 'failed'
-      hash.update(`|${field}|${String(value)}`)
+      if (value === undefined || (typeof value === 'object' && !isNumeric(value))) return 'failed'
+      hash.update(`|${field}|${textOf(value)}`)
     }
     put(event, hash.update('|').digest(encoding as 'hex'))
     return 'kept'
@@ -175,7 +176,20 @@ function one(tree: SettingTree, where: string, context: ProcessorContext): Proce
   }
   const settings = new Section(`${where}.${name}`, isTree(tree[name]) ? tree[name] : {})
   const test = whenOf(settings)
-  const run = factories[name](settings, context)
+  const run = guarded(factories[name](settings, context), settings.name, context)
   for (const unknown of settings.unread()) context.warn('ignoring an unknown setting of a processor', { setting: unknown })
   return settings.get('when') === undefined ? run : (event) => (test(event) ? run(event) : 'kept')
+}
+/** An error must not end the program, because every start would read the same line again. */
+function guarded(run: Processor, name: string, { warn }: ProcessorContext): Processor {
+  return (event) => {
+    try {
+      return run(event)
+    } catch (error) {
+      const because = (error as Error).message
+      warn('a processor failed; the event continues with error.message', { processor: name, because })
+      putAt(event.fields, 'error.message', `${name} failed: ${because}`)
+      return 'failed'
+    }
+  }
 }
