@@ -6,7 +6,7 @@
 import type { Host, Logger } from '../host/host.ts'
 import { isDetached, type FileState, type FileStates } from '../tailing/file-state.ts'
 import { ReservedFile } from '../tailing/reserved-file.ts'
-import { isRotationOf } from '../tailing/rotated-names.ts'
+import { isRotationOf, unrotated } from '../tailing/rotated-names.ts'
 
 interface InputState extends FileState {
   /** The input that reads it. */
@@ -97,6 +97,7 @@ export class Registry {
   }
   /** A file that was renamed into the pattern of this input. */
   #inherit(input: string, id: string, path: string): FileState | 'taken' | undefined {
+    if (this.#claimed.size === this.#files.size && (this.#inputs.size === 1 || unrotated(path) === path)) return undefined
     for (const state of this.#files) {
       if (state.id !== id || isDetached(state)) continue
       const isClaimed = this.#claimed.has(state) || (this.#inputs.get(state.input)?.(state.path) ?? false)

@@ -1,11 +1,11 @@
 /** Decides whether a new file has content of its own, or is a copy that rotation made of a known file. Names count where bytes cannot. */
-import { inodeOf } from './file-state.ts'
+import { inodeOf, isDetached } from './file-state.ts'
 import type { FollowedFile, Head } from './followed-file.ts'
 import { headSizeMax, type LogFile } from './log-file.ts'
 import { familyOf, isRotationOf, mayBeMadeOf } from './rotated-names.ts'
 
 /** Different files may have the same beginning up to this size. */
-const copySizeMin = 256
+export const copySizeMin = 256
 
 /**
  * - `successor`: the content continues in the new file.
@@ -14,32 +14,38 @@ const copySizeMin = 256
  * - `twin`: the same, but its name is not that of a copy. It may be the log of another writer.
  * - `unknown`: the original has just lost its content. The next scan decides.
  */
-export type Relation = 'separate' | 'successor' | 'short' | 'copy' | 'twin' | 'unknown'
+type Relation = 'separate' | 'successor' | 'short' | 'copy' | 'twin' | 'unknown'
+
+export const hasCopyName = (found: FollowedFile, known: FollowedFile): boolean =>
+  known.names.some((name) => mayBeMadeOf(found.location, name))
 
 /** `found` is blank and open. `known` is open if its file exists. */
 export async function relationOf(found: FollowedFile, head: Head, known: FollowedFile): Promise<Relation> {
-  const hasCopyName = known.names.some((name) => mayBeMadeOf(found.location, name))
+  const isNamed = hasCopyName(found, known)
   const isLong = Math.min(head.bytes.length, known.state.headSize) >= copySizeMin
   const file = found.file!
   if (known.file) {
-    if (!hasCopyName && !isLong) return 'separate'
+    if (!isNamed && !isLong) return 'separate'
     const relation = await toOpen(file, known.file, async () =>
       (await known.file!.isRemoved()) ? true : isLong && isRotationOf(known.firstPath, found.location),
     )
     // The original must have had the content during the whole comparison.
     known.isOverwritten ||= !(await known.isIn(known.file))
     if (known.isOverwritten) return 'unknown'
-    return relation !== 'copy' || (hasCopyName && isLong) || file.isCompressed ? relation : 'twin'
+    return relation !== 'copy' || (isNamed && isLong) || file.isCompressed ? relation : 'twin'
   }
   const wasCompared = found.copied?.original === known && found.copied.size === (await file.size())
   const isSameFile = inodeOf(found.state.id) === inodeOf(known.state.id) && found.location === known.state.path
-  if (isSameFile || !(hasCopyName || isLong || wasCompared)) return 'separate'
+  if (isSameFile || !(isNamed || isLong || wasCompared)) return 'separate'
   const continues = await known.isContinuedBy(file)
   if (continues !== 'shorter') return continues === 'yes' ? 'successor' : 'separate'
   // A writer adds lines between the copy and the truncation. They may have been read from the original.
   const isOlder = isLong && found.modifiedMs <= (known.state.goneMs ?? 0)
   const isWholeHead = Math.min(head.bytes.length, known.state.headSize) === headSizeMax
-  const isCopy = known.place === 'missing' ? hasCopyName || wasCompared : hasCopyName && (wasCompared || isOlder || isWholeHead)
+  const isCopy =
+    known.place === 'missing'
+      ? isNamed || wasCompared || (isWholeHead && isDetached(known.state))
+      : isNamed && (wasCompared || isOlder || isWholeHead)
   return isCopy ? 'short' : 'separate'
 }
 /** `mayContinue`: a longer file that has all of the original takes its place. */
@@ -55,5 +61,6 @@ async function toOpen(file: LogFile, original: LogFile, mayContinue: () => Promi
 
 /** Whether the file with the id of a state that has no checksums is still that file, and not a new one with its inode. */
 export async function isPlausible({ state, position }: FollowedFile, path: string, file: LogFile): Promise<boolean> {
+  if (state.headSize > 0 || position === 0) return true
   return state.path === '' || familyOf(path) === familyOf(state.path) || (await file.before(position))?.at(-1) === 10
 }

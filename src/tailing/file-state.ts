@@ -19,6 +19,8 @@ export interface FileState {
   head: string
   /** The checksum of the sample before `offset`. Empty if it is not known. */
   tail: string
+  /** Earlier values of `offset` and `tail`, the oldest first. Reading continues at one of them if the file loses its end. */
+  marks?: [number, string][]
   /** The size of the content when it was last seen. */
   size?: number
   /** The size on disk of a file that does not grow: it is compressed, or a copy that lacks the last lines of the original. */
@@ -49,8 +51,3 @@ export const originOf = ({ id, origin }: FileState): string => origin ?? id
 /** The file of the state has other content now. */
 export const isDetached = ({ id }: FileState): boolean => id.includes(' ')
 export const inodeOf = (id: string): string => id.replace(/^.*:| .*$/g, '')
-/**
- * The inode as a floating-point number, without the device. It finds a file whose device has another number after a restart of the machine,
- * and one whose inode above 2^53 was stored rounded. Only the content can confirm that.
- */
-export const roughIdOf = (id: string): number => Number(inodeOf(id))

@@ -3,7 +3,7 @@
  * returns only bytes that continue those before.
  */
 import { checksum, type FileState, type FileStates } from './file-state.ts'
-import { sampleSize, type LogFile } from './log-file.ts'
+import { headSizeMax, sampleSize, type LogFile } from './log-file.ts'
 
 /**
  * - `inside`: its file matches the pattern.
@@ -12,6 +12,8 @@ import { sampleSize, type LogFile } from './log-file.ts'
  * - `gone`: no further bytes are expected.
  */
 type Place = 'inside' | 'outside' | 'missing' | 'gone'
+/** The marks cover a minute. Linux writes changed pages to the device within about half of that. */
+const [marksMax, markEveryMs] = [7, 10_000]
 const noTails = ['', checksum('')]
 
 /** The first bytes of a file. Many states are compared with them. */
@@ -56,6 +58,7 @@ export class FollowedFile {
   #recent: Buffer | undefined
   /** The id and the size on disk at which a read found the end of a file that does not grow. */
   #endedAt: string | undefined
+  #markedAt = -Infinity
 
   constructor(state: FileState, states: FileStates) {
     this.state = state
@@ -67,6 +70,13 @@ export class FollowedFile {
   get isBlank(): boolean {
     return this.state.headSize === 0 && this.state.offset === 0
   }
+  /** It is blank, and nothing has changed since it was found to be a copy. */
+  get isCertainCopy(): boolean {
+    if (!this.copied?.isCertain) return false
+    const { original, id, size } = this.copied
+    return size === this.diskSize && original.state.id === id && (original.place === 'inside' || original.place === 'outside')
+  }
+  /** Its file does not grow. */
   get isFinal(): boolean {
     return this.state.finalSize === this.diskSize
   }
@@ -121,7 +131,7 @@ export class FollowedFile {
   /** Notes the size of its file. */
   measure(diskSize: number): void {
     this.diskSize = diskSize
-    if (this.isFinal || this.isCompressed || this.state.size === diskSize) return
+    if (this.isBlank || this.isFinal || this.isCompressed || this.state.size === diskSize) return
     delete this.state.finalSize
     this.state.size = diskSize
     this.#states.changed()
@@ -171,8 +181,9 @@ export class FollowedFile {
     this.#recent = this.#endedAt = undefined
   }
   /** The content continues in this file. */
-  attach(file: LogFile, now: number): void {
+  attach(file: LogFile, location: string, now: number): void {
     this.file = file
+    this.location = location
     this.isCompressed = file.isCompressed
     this.isOverwritten = false
     this.openedAt = now
@@ -190,6 +201,14 @@ export class FollowedFile {
     if (!file || file.isCompressed || this.isOverwritten) return ''
     const sample = await file.before(offset)
     return sample && (await this.isIn(file)) ? checksum(sample) : ''
+  }
+  /** Remembers the accepted position from time to time. */
+  mark(now: number): void {
+    const { offset, tail, marks = [] } = this.state
+    if (now - this.#markedAt < markEveryMs || offset < headSizeMax || tail === '' || marks.at(-1)?.[0] === offset) return
+    this.#markedAt = now
+    this.state.marks = [...marks.slice(1 - marksMax), [offset, tail]]
+    this.#states.changed()
   }
   /** The outputs have accepted everything below `offset`. */
   accept(offset: number, tail: string): void {

@@ -17,7 +17,7 @@ export class LogFile {
   isCompressed = false
   /** The name of its format, if it is compressed in another way than with gzip. */
   archive: string | undefined
-  /** The last read ended in the middle of the compressed data. */
+  /** The last read ended in the middle of the compressed data, or at damaged data. */
   isCut = false
   readonly #file: DiskFile
   #pieces: AsyncGenerator<Buffer> | undefined
@@ -51,8 +51,13 @@ export class LogFile {
     this.isCompressed = mark !== '' && '1f8b08'.startsWith(mark.slice(0, 6))
     this.archive = Object.entries(archives).find(([, pattern]) => pattern.test(mark))?.[0]
     if (!this.isCompressed) return first
-    const inflatedSoFar = gunzipSync(await rawBytes(this.#file, 2 * headSizeMax), { finishFlush: constants.Z_SYNC_FLUSH })
-    return Buffer.from(inflatedSoFar.subarray(0, headSizeMax))
+    const compressed = await rawBytes(this.#file, 2 * headSizeMax)
+    try {
+      return Buffer.from(gunzipSync(compressed, { finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, headSizeMax))
+    } catch {
+      this.archive = 'damaged gzip'
+      return Buffer.alloc(0)
+    }
   }
   /** The sample that ends at `end`. Returns undefined if the content is shorter. */
   async before(end: number): Promise<Buffer | undefined> {
@@ -102,7 +107,7 @@ export class LogFile {
     } catch (error) {
       // gzip may still be writing the file. The next read starts again and finds more.
       this.#position = Infinity
-      if ((error as NodeJS.ErrnoException).code !== 'Z_BUF_ERROR') throw error
+      if (!(error as NodeJS.ErrnoException).code?.startsWith('Z_')) throw error
       this.isCut = true
     }
     return undefined

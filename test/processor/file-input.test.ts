@@ -3,6 +3,7 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   renameSync,
   statSync,
@@ -119,4 +120,17 @@ test('an incomplete stack trace is read again after a restart', async () => {
   appendFileSync(log, '  at b\nend\n')
   const second = start(config, { io })
   expect(messages(await second.arrival(1))).toEqual(['Error\n  at a\n  at b'])
+})
+
+test('read mode takes equal and empty files, more than may be open, and keeps an incomplete archive', async () => {
+  const folder = temporaryFolder()
+  const text = 'the same line\n'.repeat(100)
+  for (const name of ['a', 'a.1', 'b', 'c']) writeFileSync(join(folder, name), text)
+  writeFileSync(join(folder, 'empty'), '')
+  writeFileSync(join(folder, 'empty.gz'), gzipSync(''))
+  writeFileSync(join(folder, 'cut.gz'), gzipSync('last\n').subarray(0, -8))
+  const live = start(`input { file { path => "${folder}/*" mode => "read" exit_after_read => true max_open_files => 2 ${quick} } }`)
+  await live.ended
+  expect(live.events).toHaveLength(401)
+  expect(readdirSync(folder)).toEqual(['cut.gz'])
 })

@@ -1,12 +1,13 @@
 /** Every kind of rotation, for both inputs of `filebeat` and for the input `file` of `logstash`. */
 import { gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
-import { log, programs, Scene } from './scene.ts'
+import { log, Scene } from './scene.ts'
 
 const patterns = [log, `${log}*`]
 const banner = `# ${'the same beginning '.repeat(80)}\n`
 
-describe.each(programs)('%s', (program) => {
+// The input `log` differs from `filestream` only in when it closes files.
+describe.each(['filestream', 'logstash'] as const)('%s', (program) => {
   const isLogstash = program === 'logstash'
   /** After the script, each line must have arrived once, without a warning. */
   async function expectEachOnce(script: (scene: Scene) => Promise<void>): Promise<void> {
@@ -19,7 +20,7 @@ describe.each(programs)('%s', (program) => {
     const scene = new Scene(program)
     await scene.play(async () => {
       await script(scene)
-      await scene.pass(20_000)
+      await scene.pass(isLogstash ? 20_000 : 7_000)
       await scene.stop()
     })
     return scene
@@ -252,6 +253,30 @@ describe.each(programs)('%s', (program) => {
       await one.stop().then(() => one.start(log))
     })
     expect(scene.warnings).toMatchObject([{ event: expect.stringMatching(/disappeared/), facts: { path: log, fromByte: size } }])
+  })
+  test('a file that has lost its end in a power cut is not read again from its beginning', async () => {
+    const scene = await played(async (one) => {
+      await begun(one, log, 1_000)
+      for (let step = 0; step < 100; step++) await one.pass(1_000).then(() => one.write(10))
+      await one.pass(3_000)
+      one.kill()
+      const kept = Buffer.from(one.disk.peek(log).subarray(0, one.disk.peek(log).indexOf('line 1700 ')))
+      one.truncate()
+      one.append(log, kept)
+      one.write(500)
+      await one.start(log)
+    })
+    expect([...new Set(scene.numbers)]).toEqual(scene.written)
+    expect(scene.numbers.length).toBeLessThanOrEqual(scene.count + 120)
+    expect(scene.warnings[0]).toMatchObject({ event: expect.stringMatching(/lost its end/), facts: { path: log } })
+  })
+  test('an incomplete compressed file is read as far as it goes, with a warning', async () => {
+    const scene = await played(async (one) => {
+      one.append(`${log}.1.gz`, gzipSync(one.lines(30)).subarray(0, -8))
+      await one.start(`${log}*`)
+    })
+    expect(scene.numbers).toEqual(scene.written)
+    expect(scene.warnings).toMatchObject([{ event: expect.stringMatching(/incomplete/), facts: { path: `${log}.1.gz` } }])
   })
   test('positions are saved on a full disk', () =>
     expectEachOnce(async (scene) => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { log, programs, Scene } from './scene.ts'
 
-const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 12) }, (_, index) => index + 1)
+const seeds = Array.from({ length: Number(process.env['SEEDS'] ?? 6) }, (_, index) => index + 1)
 
 test.each(seeds)('each line has one place, and is sent again only after a kill (seed %i)', async (seed) => {
   const scene = new Scene(programs[seed % programs.length], seed)

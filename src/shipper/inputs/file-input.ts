@@ -1,9 +1,10 @@
 /** One entry of `filebeat.inputs`: finds its files and reads them. */
 import { resolve } from 'node:path'
+import type { Closing } from '../../tailing/closing.ts'
 import { originOf } from '../../tailing/file-state.ts'
 import { factsOfAll } from '../../tailing/folders.ts'
 import type { FollowedFile } from '../../tailing/followed-file.ts'
-import { Follower, type Closing } from '../../tailing/follower.ts'
+import { Follower } from '../../tailing/follower.ts'
 import { pathMatcher } from '../../tailing/patterns.ts'
 import { unrotated } from '../../tailing/rotated-names.ts'
 import { encodingOf } from '../encoding.ts'

@@ -147,8 +147,10 @@ export const file: InputFactory = (settings, io, make) => {
     if (one.hasUnread || one.isOverwritten || one.place === 'missing' || finished.get(one) === diskSize) return
     if (one.isBlank && diskSize !== 0 && (!file || (await file.end()).size > 0 || file.isCut)) return
     finished.set(one, diskSize)
-    if (!one.isBlank && one.isCompressed && !one.isFinal)
-      return logger.warn('a compressed file ends too early; it is kept, and read on if it grows', { file: state.path })
+    if (!one.isBlank && one.isCompressed && !one.isFinal) {
+      logger.warn('a compressed file is damaged or incomplete; it is kept, and read on if it grows', { file: state.path })
+      return one.close()
+    }
     await lines.flush({ isEnd: true })
     await one.close()
     await positions.save()
