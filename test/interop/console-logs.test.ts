@@ -348,11 +348,21 @@ describeWith(['chromium'], 'the page of logs', () => {
       return readFileSync(await download.path(), 'utf8')
     }
     const csv = await save('CSV')
-    expect(csv.split('\r\n')[0]).toBe('@timestamp,file,http.isSecure,http.path,level,message,status')
+    expect(csv.split('\r\n')[0]).toBe('\ufeff@timestamp,file,http.isSecure,http.path,level,message,status')
     expect(csv).toContain(`"${trace}"`)
     const documents = JSON.parse(await save('JSON')) as { _source: Record<string, unknown> }[]
     expect(documents).toHaveLength(300)
     expect(documents[0]._source).toEqual(lineAt(0))
+  })
+  test('the CSV has no formula in its header, or behind another separator', async () => {
+    await add([{ '@timestamp': new Date(startMs).toISOString(), '=1+1': 'a;=3+3;b', 'message': 'Grüße' }])
+    const page = await open({ query: 'Grüße' })
+    await total(page, '1')
+    await page.getByRole('button', { name: 'Download' }).click()
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: 'CSV' }).click()])
+    const csv = readFileSync(await download.path(), 'utf8')
+    await forget('Grüße')
+    expect(csv).toBe(`\ufeff'=1+1,@timestamp,message\r\n"a;'=3+3;b",${new Date(startMs).toISOString()},Grüße\r\n`)
   })
   test('a search can be saved under a name and opened again', async () => {
     const page = await open({ query: 'level: ERROR' })

@@ -5,23 +5,17 @@ import { useRef, useState, type ReactNode } from 'react'
 import { numberText } from '../format.ts'
 import { Failure } from '../parts/failure.tsx'
 import { useLogs } from './context.ts'
+import { csvOf } from './csv.ts'
 import { flat, readPage, valueText, type Hit, type Question } from './hits.ts'
 
 /** The file is put together in the browser's memory. */
 const linesMax = 100_000
 const pageSize = 5_000
 
-const csvText = (text: string): string => (/[",\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text)
-/** Spreadsheets execute cells that begin like a formula. An apostrophe in front makes them text. */
-function csvCell(value: unknown): string {
-  const text = valueText(value)
-  return csvText(/^[=+\-@\t\r]/.test(text) && Number.isNaN(Number(text)) ? `'${text}` : text)
-}
-export function csvOf(hits: readonly Hit[], chosen: readonly string[]): string {
+function tableOf(hits: readonly Hit[], chosen: readonly string[]): (readonly string[])[] {
   const rows = hits.map((hit) => flat(hit._source ?? {}))
   const names = chosen.length > 0 ? chosen : [...new Set(rows.flatMap((row) => [...row.keys()]))].sort()
-  const lines = [names.map(csvText), ...rows.map((row) => names.map((name) => csvCell(row.get(name))))]
-  return lines.map((cells) => `${cells.join(',')}\r\n`).join('')
+  return [names, ...rows.map((row) => names.map((name) => valueText(row.get(name))))]
 }
 export const jsonOf = (hits: readonly Hit[]): string =>
   `[\n${hits.map(({ _index, _id, _source }) => writeJson({ _index, _id, _source })).join(',\n')}\n]\n`
@@ -58,7 +52,7 @@ export function Download({ question }: { question: Question }): ReactNode {
       const names =
         columns.length === 0 || search.timeField === '' || columns.includes(search.timeField) ? columns : [search.timeField, ...columns]
       const name = search.index.replace(/[^\w.-]+/g, '') || 'logs'
-      if (format === 'csv') save(`${name}.csv`, 'text/csv', csvOf(hits.slice(0, linesMax), names))
+      if (format === 'csv') save(`${name}.csv`, 'text/csv;charset=utf-8', csvOf(tableOf(hits.slice(0, linesMax), names)))
       else save(`${name}.json`, 'application/json', jsonOf(hits.slice(0, linesMax)))
     } catch (failure) {
       if (!run.signal.aborted) setError(failure as Error)
