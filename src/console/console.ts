@@ -2,7 +2,6 @@
  * The console: serves its pages and their API. With several clusters, the paths of each one but the first begin with `/@NAME`, for pages
  * and API alike.
  */
-import { isIP } from 'node:net'
 import { plainFloats, readJson, writeJson } from '../text/json.ts'
 import type { Host } from '../host/host.ts'
 import type { HttpCall, HttpClient, HttpReply } from '../host/http.ts'
@@ -39,8 +38,6 @@ interface ConsoleOptions {
   readonly pages: Pages
   /** Refuses every change. */
   readonly isReadOnly: boolean
-  /** Whether only this machine can connect. */
-  readonly isLocal: boolean
   /** A secret of the page, so that other sites in the same browser cannot change anything. */
   readonly token: string
 }
@@ -82,7 +79,6 @@ export class Console {
     this.#closing?.cancel()
     this.#callCount++
     try {
-      this.#checkName(call)
       const user = await this.#logins?.userOf(call)
       if (this.#logins && !user) return loginNeeded
       const url = new URL(call.target, 'http://console')
@@ -108,16 +104,6 @@ export class Console {
     await Promise.all([...this.#clusters.values()].map((clients) => clients.close()))
   }
 
-  /**
-   * A site can let its own name point to this machine and read the responses (DNS rebinding). So only local names are accepted for local
-   * pages.
-   */
-  #checkName({ headers }: HttpCall): void {
-    if (!this.#options.isLocal) return
-    const name = (headers.host ?? '').replace(/:\d+$/, '').replace(/^\[|\]$/g, '')
-    if (isIP(name) === 0 && name !== 'localhost' && !name.endsWith('.localhost'))
-      throw new ApiError(403, `This console answers at localhost, not at ${name}. Start it with --host to use it from other machines`)
-  }
   async #api(call: HttpCall, { cluster, path: target, url, readOnly }: ApiTarget): Promise<unknown> {
     const clients = this.#clusters.get(cluster)
     if (!clients) throw new ApiError(404, `This console has no cluster ${cluster}: it has ${[...this.#clusters.keys()].join(', ')}`)

@@ -195,6 +195,8 @@ export interface Network {
   nameOf(address: string): Promise<string | undefined>
   /** This machine's host name, for a registration that configures none. */
   hostName(): string
+  /** Further names under which browsers may use HTTP ports. */
+  allowedHosts?(): readonly string[]
 }
 
 /** UDP. */

@@ -55,10 +55,23 @@ export interface HttpServer {
   /** Stops accepting connections, waits for running calls to end, and closes the idle connections. */
   close(): Promise<void>
 }
+/** How a port differs from the usual one in its treatment of web pages (`browser-guard.ts`). */
+export interface BrowserRules {
+  /** Foreign pages that may use the port. */
+  readonly allowsOrigin?: ((origin: string) => boolean) | undefined
+  /** A sentence that says how to allow an origin. */
+  readonly remedy?: string
+  /** A GET changes something here, so not even a link on a foreign page may lead to the port. */
+  readonly changesOnGet?: boolean
+  /** Every client counts as a browser. */
+  readonly isForBrowsers?: boolean
+  readonly logger?: { warn(event: string, facts: Readonly<Record<string, unknown>>): void }
+}
 export interface HttpListener {
   /**
    * `answer` must not reject. A body above `bodyBytesMax` is refused with status 413. A body of several MB is read when all such bodies
-   * together stay below `largeBodiesBytesMax`; until then its client waits. With `tls`, it is HTTPS.
+   * together stay below `largeBodiesBytesMax`; until then its client waits. With `tls`, it is HTTPS. Requests of foreign web pages
+   * are refused with status 403, unless `browsers` allows them.
    */
   listen(
     at: {
@@ -67,6 +80,7 @@ export interface HttpListener {
       bodyBytesMax: number
       largeBodiesBytesMax?: number
       tls?: ListenerTls
+      browsers?: BrowserRules
     },
     answer: (call: HttpCall) => HttpReply | Promise<HttpReply>,
   ): Promise<HttpServer>

@@ -2,7 +2,10 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Duplex } from 'node:stream'
+import { BrowserGuard } from './browser-guard.ts'
 import type { HttpCall, HttpListener, HttpReply } from './http.ts'
+import { nodeNetwork } from './node-network.ts'
+import { clock } from './node-time.ts'
 import { secureServer } from './node-tls.ts'
 
 /** Clients keep connections open between two batches of log lines. */
@@ -80,10 +83,16 @@ function answerWithoutSlash(server: Server, packet: Buffer, socket: Duplex): boo
 
 export function nodeHttpListener(): HttpListener {
   return {
-    listen: async ({ host, port, bodyBytesMax, largeBodiesBytesMax = Infinity, tls }, answer) => {
+    listen: async ({ host, port, bodyBytesMax, largeBodiesBytesMax = Infinity, tls, browsers }, answer) => {
+      const guard = new BrowserGuard(clock, nodeNetwork, host, browsers)
       const largeBodies = new LargeBodies(largeBodiesBytesMax)
       let isClosing = false
       const handle = async (message: IncomingMessage, response: ServerResponse): Promise<void> => {
+        const refusal = guard.refusal(message.method ?? 'GET', message.headers as HttpCall['headers'], message.socket)
+        if (refusal !== undefined) {
+          const headers = { 'content-type': 'text/plain; charset=utf-8', 'x-content-type-options': 'nosniff', 'connection': 'close' }
+          return void response.writeHead(403, headers).end(`${refusal}\n`)
+        }
         const size = Math.min(Number(message.headers['content-length'] ?? 0), bodyBytesMax)
         if (size < largeBytes) return respond(message, response)
         await largeBodies.enter(size)

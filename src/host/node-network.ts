@@ -233,4 +233,5 @@ export const nodeNetwork: Network = {
   resolve: addressesOf,
   nameOf,
   hostName: () => hostname(),
+  allowedHosts: () => (process.env.OTTLA_ALLOWED_HOSTS ?? '').split(/[\s,]+/).filter((name) => name !== ''),
 }

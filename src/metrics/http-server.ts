@@ -1,5 +1,7 @@
 /** A small HTTP/1.1 server for the AdminServer and the metrics. It answers one GET or HEAD request per connection and ignores bodies. */
+import { BrowserGuard } from '../host/browser-guard.ts'
 import type { Connection, Host, ListenerSocket, ListenerTls } from '../host/host.ts'
+import { headersOf } from '../host/request-head.ts'
 
 /** Largest request line and headers together. */
 const headSizeMax = 16 * 1024
@@ -17,21 +19,23 @@ export const notFound = (body: string): HttpAnswer => plain('404 Not Found', bod
 export class HttpServer {
   readonly #host: Host
   readonly #answer: Answer
+  readonly #guard: BrowserGuard
   readonly #open = new Set<Connection>()
   #listener: ListenerSocket | undefined
 
-  /** With `tls`, it is HTTPS. */
+  /** With `tls`, it is HTTPS. Requests of foreign web pages are refused; with `changesOnGet`, their links are, too. */
   static async start(
     host: Host,
-    { address, port, tls }: { address: string; port: number; tls?: ListenerTls | undefined },
+    { address, port, tls, changesOnGet }: { address: string; port: number; tls?: ListenerTls | undefined; changesOnGet?: boolean },
     answer: Answer,
   ): Promise<HttpServer> {
-    const server = new HttpServer(host, answer)
+    const server = new HttpServer(host, answer, new BrowserGuard(host.clock, host.network, address, { changesOnGet, logger: host.logger }))
     const at = { host: address === '0.0.0.0' ? undefined : address, port, ...(tls && { tls }) }
     server.#listener = await host.network.listen(at, (socket) => server.#accept(socket))
     return server
   }
-  private constructor(host: Host, answer: Answer) {
+  private constructor(host: Host, answer: Answer, guard: BrowserGuard) {
+    this.#guard = guard
     this.#host = host
     this.#answer = answer
   }
@@ -59,12 +63,14 @@ export class HttpServer {
       if (end < 0 && head.length <= headSizeMax) return
       isAnswered = true
       if (end < 0) this.#send(socket, plain('431 Request Header Fields Too Large', "The request's headers are too large.\n"))
-      else void this.#respond(socket, head.slice(0, head.indexOf('\r\n')))
+      else void this.#respond(socket, head.slice(0, end))
     })
   }
-  async #respond(socket: Connection, requestLine: string): Promise<void> {
-    const [method, target = '', protocol] = requestLine.split(' ')
+  async #respond(socket: Connection, head: string): Promise<void> {
+    const [method, target = '', protocol] = head.split('\r\n', 1)[0].split(' ')
     if (!protocol?.startsWith('HTTP/1.')) return this.#send(socket, plain('400 Bad Request', 'This port supports HTTP/1.1.\n'))
+    const refusal = this.#guard.refusal(method, headersOf(head), socket)
+    if (refusal !== undefined) return this.#send(socket, plain('403 Forbidden', `${refusal}\n`), method === 'HEAD')
     if (method !== 'GET' && method !== 'HEAD')
       return this.#send(socket, plain('405 Method Not Allowed', 'Only GET and HEAD are supported.\n'))
     const [path, query = ''] = target.split('?', 2)

@@ -26,7 +26,6 @@ const consoleOf = (options: Partial<ConstructorParameters<typeof Console>[0]> = 
     version: '1',
     pages: new Pages(host.disk, 'web'),
     isReadOnly: false,
-    isLocal: true,
     token: 'secret',
     ...options,
   })
@@ -384,12 +383,6 @@ describe('protection', () => {
     expect(await errorOf(call('/api/topics', change, undefined, readOnly))).toEqual([403, 'This console is read-only'])
     expect((await call('/api/topics', undefined, undefined, readOnly)).status).toBe(200)
     await readOnly.close()
-  })
-  test('a request with a foreign host name is refused', async () => {
-    for (const name of ['localhost:5601', '127.0.0.1:5601', '[::1]:5601', 'console.localhost'])
-      expect((await call('/api/facts', undefined, { host: name })).status).toBe(200)
-    expect((await errorOf(call('/api/facts', undefined, { host: 'evil.example:5601' })))[0]).toBe(403)
-    expect((await errorOf(call('/', undefined, { host: 'evil.example' })))[0]).toBe(403)
   })
   test('pages run no scripts from data, and only files of the console are served', async () => {
     const page = await call('/topics/x')

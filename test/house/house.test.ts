@@ -50,6 +50,8 @@ const interfacesOfHost = [
   'logger-levels.ts',
   'seldom.ts',
   'few-lines.ts',
+  'browser-guard.ts',
+  'request-head.ts',
   'trust.ts',
   'certificate-names.ts',
 ].map((file) => `host/${file}`)

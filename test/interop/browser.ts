@@ -3,5 +3,8 @@ import { chromium, type Browser } from 'playwright-core'
 import { where } from './programs.ts'
 
 /** Chromium with a new, empty profile. It sends only the requests of the pages. A suite that uses it is described with `['chromium']`. */
-export const openBrowser = (): Promise<Browser> =>
-  chromium.launch({ executablePath: where('chromium'), args: ['--disable-background-networking', '--disable-quic', '--no-first-run'] })
+export const openBrowser = (...args: string[]): Promise<Browser> =>
+  chromium.launch({
+    executablePath: where('chromium'),
+    args: ['--disable-background-networking', '--disable-quic', '--no-first-run', ...args],
+  })

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { Worker } from 'node:worker_threads'
 import type { Cluster } from '../../console/console.ts'
 import type { User } from '../../console/logins.ts'
+import { isLoopback } from '../../host/addresses.ts'
 import type { HttpCall, HttpReply, HttpServer } from '../../host/http.ts'
 import { nodeHttpListener } from '../../host/node-http-server.ts'
 import { UsageError } from '../tool/usage-error.ts'
@@ -21,6 +22,8 @@ interface ConsoleOptions {
 }
 export interface RunningConsole {
   readonly url: string
+  /** The address that it listens on. */
+  readonly address: string
   stop(): Promise<void>
 }
 
@@ -84,8 +87,6 @@ class ConsoleThread {
   }
 }
 
-const isLoopback = (host: string): boolean => host === 'localhost' || host === '::1' || host.startsWith('127.')
-
 export async function startConsole({
   clusters,
   users = [],
@@ -94,10 +95,12 @@ export async function startConsole({
   host = '127.0.0.1',
   isReadOnly,
 }: ConsoleOptions): Promise<RunningConsole> {
-  const thread = new ConsoleThread({ clusters, users, isReadOnly, isLocal: isLoopback(host), token: randomBytes(24).toString('base64url') })
+  const thread = new ConsoleThread({ clusters, users, isReadOnly, token: randomBytes(24).toString('base64url') })
   const listener = nodeHttpListener()
   const options = tls && { ...clientsWithoutCertificate, key: tls.key, chain: tls.certificate }
-  const at = { host: host === '' ? undefined : host, bodyBytesMax, tls: options && { options, refused: () => {} } }
+  // A page that is taken for another program could read the token and change everything.
+  const browsers = { isForBrowsers: isLoopback(host), remedy: "Behind a proxy, add the proxy's name to OTTLA_ALLOWED_HOSTS" }
+  const at = { host: host === '' ? undefined : host, bodyBytesMax, browsers, tls: options && { options, refused: () => {} } }
   const listen = (on: number): Promise<HttpServer> => listener.listen({ ...at, port: on }, (call) => thread.answer(call))
   let server: HttpServer | undefined
   for (let tries = 0; !server; tries++)
@@ -113,6 +116,7 @@ export async function startConsole({
   const shown = isLoopback(host) ? 'localhost' : host === '' ? 'localhost' : host.includes(':') ? `[${host}]` : host
   return {
     url: `${tls ? 'https' : 'http'}://${shown}:${server.port}`,
+    address: server.host,
     stop: async () => {
       await Promise.all([server.close(), thread.close()])
     },

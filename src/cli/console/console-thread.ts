@@ -24,7 +24,6 @@ export interface ConsoleSettings {
   readonly clusters: readonly Cluster<ConsoleServers>[]
   readonly users: readonly User[]
   readonly isReadOnly: boolean
-  readonly isLocal: boolean
   /** The same for all threads of one start, so that open pages keep working with a new thread. */
   readonly token: string
 }

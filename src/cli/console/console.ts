@@ -1,4 +1,5 @@
 /** `ottla console`: serves the console for servers that run elsewhere. */
+import { isLoopback } from '../../host/addresses.ts'
 import { helpText, OptionError, Options } from '../tool/options.ts'
 import { consoleOptions } from './console-options.ts'
 import { refuseCommandLine, type Tool } from '../tool/tool.ts'
@@ -31,7 +32,9 @@ export const consoleTool: Tool = async (argv, io) => {
       host: options.value('host'),
       isReadOnly: options.has('read-only'),
     })
-    io.out(`The console is at ${running.url}\nCtrl-C stops it.\n`)
+    const isOpen = !isLoopback(running.address) && !('users' in shown && shown.users.length > 0)
+    const warning = 'Warning: other machines can use the console without a login. Leave out --host, or name users in a file for --config.\n'
+    io.out(`The console is at ${running.url}\n${isOpen ? warning : ''}Ctrl-C stops it.\n`)
     const code = await new Promise<number>((stop) => io.onStop(stop))
     await running.stop()
     return code === 143 ? 0 : code

@@ -1,4 +1,5 @@
 /** Finds everything that would keep a deployment from working, before anything is changed. Pure. */
+import { isLoopback } from '../../host/addresses.ts'
 import type { HostFacts } from './host-operations.ts'
 import type { ServiceName } from './services.ts'
 
@@ -30,7 +31,6 @@ const nodeMin = [20, 19] as const
 const clockMsMax = 5_000
 const dataBytesMin = 1024 ** 3
 const mib = (bytes: number): string => `${Math.floor(bytes / 1024 ** 2)} MiB`
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
 
 /** A sentence for each fault, with what to do. */
 export function faultsOf(hosts: readonly CheckedHost[], packageBytes: number): string[] {

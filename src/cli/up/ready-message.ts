@@ -1,6 +1,7 @@
 /** The message that `ottla up` prints when all servers listen. */
 import { relative } from 'node:path'
 import { quoted } from '../tool/typed-command.ts'
+import type { Exposure } from './exposure.ts'
 import type { Protection } from './security-files.ts'
 import { bootstrapServers as serversOf, zookeeperConnect as connectOf, type ClusterRecord } from '../../cluster-layout.ts'
 
@@ -17,6 +18,8 @@ interface ReadyFacts {
   logs?: string | undefined
   /** Undefined if clients need no login. */
   protection?: Protection | undefined
+  /** Undefined if everything listens on loopback. */
+  exposure?: Exposure
   dataDir: string
   /** The address that clients receive instead, if there is one. */
   advertised: string | undefined
@@ -24,6 +27,8 @@ interface ReadyFacts {
   command(name: string): string
   seconds: number
 }
+
+const onLoopback: Exposure = { note: () => '', metricsPort: undefined, warning: '' }
 
 export function readyMessage({
   version,
@@ -33,6 +38,7 @@ export function readyMessage({
   console,
   logs,
   protection,
+  exposure = onLoopback,
   dataDir,
   advertised,
   command,
@@ -42,10 +48,10 @@ export function readyMessage({
   const login = loginOption(protection)
   return `Ottla ${version} is ready after ${seconds.toFixed(2)} s.
 
-  Kafka      ${bootstrapServers}${advertised === undefined ? '' : `   (clients connect to ${advertised})`}
-  ZooKeeper  ${zookeeperConnect}
-${optionalRows({ search, console, logs })}  Data       ${dataDir}
-${loginRow(protection)}
+  Kafka      ${bootstrapServers}${exposure.note('Kafka')}${advertised === undefined ? '' : `   (clients connect to ${advertised})`}
+  ZooKeeper  ${zookeeperConnect}${exposure.note('ZooKeeper')}
+${optionalRows({ search, console, logs, exposure })}  Data       ${dataDir}
+${loginRow(protection)}${exposure.warning}
 To try it, in another terminal:
 
   ${command('kafka-topics.sh')} ${kafka}${login('command')} --create --topic hello
@@ -70,8 +76,13 @@ const loginRow = (protection: Protection | undefined): string =>
     : ''
 
 /** Optional parts. */
-const optionalRows = ({ search, console, logs }: Pick<ReadyFacts, 'search' | 'console' | 'logs'>): string =>
-  Object.entries({ Search: search, Searchable: logs, Console: console })
+const optionalRows = ({ search, console, logs, exposure }: Pick<ClusterReadyFacts, 'search' | 'console' | 'logs' | 'exposure'>): string =>
+  Object.entries({
+    Search: search && search + exposure.note('Search'),
+    Searchable: logs,
+    Console: console && console + exposure.note('Console'),
+    Metrics: exposure.metricsPort && `port ${exposure.metricsPort}${exposure.note('Metrics')}`,
+  })
     .map(([name, value]) => (value === undefined ? '' : `  ${name.padEnd(10)} ${value}\n`))
     .join('')
 function searchCommand(search: string | undefined, command: ReadyFacts['command']): string {
@@ -87,6 +98,7 @@ interface ClusterReadyFacts {
   /** The address of the coordinators. Empty for every interface. */
   listen: string
   protection: Protection | undefined
+  exposure: Exposure
   dataDir: string
   advertised: string | undefined
   command(name: string): string
@@ -104,6 +116,7 @@ export function clusterReadyMessage({
   logs,
   listen,
   protection,
+  exposure,
   dataDir,
   advertised,
   command,
@@ -140,10 +153,10 @@ export function clusterReadyMessage({
         ]
   return `Ottla ${version} is ready after ${seconds.toFixed(2)} s.
 
-${brokers.length === 0 ? '' : `  Kafka      ${servers}${advertised === undefined ? '' : `   (clients connect to ${advertised})`}\n`}  ZooKeeper  ${connect}
-${optionalRows({ search, console, logs })}  Data       ${dataDir}
+${brokers.length === 0 ? '' : `  Kafka      ${servers}${exposure.note('Kafka')}${advertised === undefined ? '' : `   (clients connect to ${advertised})`}\n`}  ZooKeeper  ${connect}${exposure.note('ZooKeeper')}
+${optionalRows({ search, console, logs, exposure })}  Data       ${dataDir}
   Logs       ${dataDir}/logs
-${loginRow(protection)}
+${loginRow(protection)}${exposure.warning}
 ${processes.join('\n')}
 
 To try it, in another terminal:

@@ -3,6 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { consoleLogger } from '../../host/logger.ts'
 import { nodeHttpListener } from '../../host/node-http-server.ts'
 import { nodeHost } from '../../host/node.ts'
+import { Cors } from '../../search/api/cors.ts'
 import { bodyBytesMax, SearchApi } from '../../search/api/server.ts'
 import { applyPolicies } from '../../search/lifecycle.ts'
 import { SearchNode } from '../../search/node.ts'
@@ -19,6 +20,8 @@ export interface SearchServerSettings {
   host: string
   port: number
   isVerbose: boolean
+  /** `http.cors.*` */
+  cors: Record<string, string>
 }
 /** The report of the thread after its start. */
 export type SearchServerReport =
@@ -32,13 +35,19 @@ async function main(): Promise<void> {
   const { clock } = nodeHost()
   const logger = consoleLogger({ clock, level: settings.isVerbose ? 'info' : 'warn' }).named('search')
   const host = nodeHost({ logger })
+  const cors = new Cors(settings.cors)
   await host.disk.makeDirectory(settings.folder)
   const lock = await host.disk.lock(`${settings.folder}/.lock`)
   const node = new SearchNode({ ...host, logger, watchdog: nodeWatchdog(), folder: settings.folder })
   await node.load()
   const api = new SearchApi(node)
-  const at = { host: settings.host, port: settings.port, bodyBytesMax, largeBodiesBytesMax: bodyBytesMax }
-  const http = await nodeHttpListener().listen(at, (call) => api.answer(call))
+  const remedy = 'To allow it, start with --search-setting http.cors.enabled=true --search-setting http.cors.allow-origin=ORIGIN'
+  const browsers = { allowsOrigin: cors.allowsOrigin, remedy, logger }
+  const at = { host: settings.host, port: settings.port, bodyBytesMax, largeBodiesBytesMax: bodyBytesMax, browsers }
+  const http = await nodeHttpListener().listen(
+    at,
+    cors.around((call) => api.answer(call)),
+  )
   node.address = `${http.host.includes(':') ? `[${http.host}]` : http.host}:${http.port}`
   const timers = [setInterval(() => void applyPolicies(node), policiesMs), setInterval(() => void node.maintain(), maintenanceMs)]
   parentPort!.once('message', () => {

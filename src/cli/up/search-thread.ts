@@ -9,11 +9,14 @@ import { portHolderText } from '../tool/port-holder.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import { untilStopped } from '../tool/until-stopped.ts'
 import { packageVersion } from '../tool/version.ts'
+import { exposureOf } from './exposure.ts'
 import type { SearchServerReport, SearchServerSettings } from './search-program.ts'
 import type { UpOptions } from './up-options.ts'
 
 export interface RunningSearch {
   readonly url: string
+  /** The address that it listens on. */
+  readonly address: string
   stop(): Promise<void>
 }
 
@@ -118,10 +121,15 @@ export async function startSearch(options: UpOptions, onGivenUp = (): void => {}
     host: options.host === '' ? '127.0.0.1' : options.host,
     port: options.searchPort,
     isVerbose: options.verbose,
+    cors: options.searchSettings ?? {},
   }
   const first = await startThread(settings)
   const kept = new KeptThread(first, settings, options.restart ? restartsMax : 0, onGivenUp)
-  return { url: `http://${first.host.includes(':') ? `[${first.host}]` : first.host}:${first.port}`, stop: () => kept.stop() }
+  return {
+    url: `http://${first.host.includes(':') ? `[${first.host}]` : first.host}:${first.port}`,
+    address: first.host,
+    stop: () => kept.stop(),
+  }
 }
 
 /** `ottla up --brokers 0 --coordinators 0 --search-port N` starts only the search server. */
@@ -131,13 +139,14 @@ export async function upSearch(options: UpOptions): Promise<void> {
     throw new UsageError('--logs needs a broker, which the lines go through. Leave out --brokers 0 --coordinators 0')
   const search = await startSearch(options, () => process.exit(1))
   if (!search) throw new UsageError('--brokers 0 --coordinators 0 starts nothing. Add --search-port N for a search server alone')
+  const exposure = await exposureOf(options, [{ part: 'Search', address: search.address, hasLogin: false }])
   releaseFreeMemoryRegularly()
   untilStopped(search, { say: (text) => void process.stdout.write(`${text}\n`) })
   process.stdout.write(`Ottla ${packageVersion()} is ready after ${process.uptime().toFixed(2)} s.
 
-  Search     ${search.url}
+  Search     ${search.url}${exposure.note('Search')}
   Data       ${join(resolve(options.dataDir), 'search')}
-
+${exposure.warning}
 To try it, in another terminal:
 
   curl -H 'content-type: application/json' ${search.url}/hello/_doc -d '{"message": "Hello, world"}'

@@ -11,6 +11,7 @@ import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
 import { askWord } from '../../zookeeper/client/four-letter-word.ts'
 import { portHolderText } from '../tool/port-holder.ts'
 import { processesRunning } from '../tool/processes.ts'
+import { exposureOf } from './exposure.ts'
 import { clusterReadyMessage } from './ready-message.ts'
 import type { RunningLogs } from './log-pipeline.ts'
 import { checkLogs } from './logs-option.ts'
@@ -160,6 +161,13 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
     await supervisor.stop([])
     throw new UsageError((error as Error).message, { cause: error })
   }
+  const hasLogin = protection !== undefined
+  const exposure = await exposureOf(options, [
+    { part: 'Kafka', address: shape.brokers > 0 ? options.host : undefined, hasLogin },
+    { part: 'ZooKeeper', address: coordinatorsListen, hasLogin },
+    { part: 'Search', address: search?.address, hasLogin: false },
+    { part: 'Console', address: console?.address, hasLogin },
+  ])
   process.stdout.write(
     clusterReadyMessage({
       version: packageVersion(),
@@ -169,6 +177,7 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
       logs: logs?.summary,
       listen: coordinatorsListen,
       protection,
+      exposure,
       dataDir,
       advertised:
         layout.advertise && record.brokers.map((_, index) => `${layout.advertise!.host}:${layout.advertise!.port + index}`).join(','),

@@ -19,6 +19,8 @@ export interface UpOptions {
   coordinators: number | undefined
   /** The port of the search server. Undefined without one. */
   searchPort: number | undefined
+  /** `http.cors.*` of the search server. */
+  searchSettings?: Record<string, string>
   /** Log files to search, as paths or globs. `self` stands for the logs of Ottla's servers. */
   logs: string[]
   /** The port of the web console. Undefined for 5601 or the next free one. */
@@ -85,6 +87,15 @@ export const upOptions: Readonly<Record<string, Option>> = {
     about: "start a search server with Elasticsearch's API on this port of loopback, or of --host (0: any free port)",
     set: (options, value) => (options.searchPort = port('--search-port', value)),
   },
+  '--search-setting': {
+    value: 'KEY=VALUE',
+    about: "one of Elasticsearch's http.cors.* settings, which let web pages use the search server; may be repeated",
+    set: (options, text) => {
+      const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? []
+      if (key === undefined) throw new UsageError(`--search-setting ${text}: KEY=VALUE is expected`)
+      options.searchSettings = { ...options.searchSettings, [key.trim()]: value.trim() }
+    },
+  },
   '--logs': {
     value: 'FILE',
     about: "follow this log file, or all that match a glob, and make its lines searchable; `self`: Ottla's own logs; may be repeated",
@@ -137,6 +148,8 @@ export function parseUpOptions(args: readonly string[]): UpOptions {
     option.set(options, value)
   }
   if (options.logs.length > 0) options.searchPort ??= 9200
+  if (options.searchPort === undefined && options.searchSettings)
+    throw new UsageError('--search-setting needs a search server. Add --search-port N')
   return options
 }
 

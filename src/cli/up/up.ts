@@ -6,6 +6,7 @@ import { nodeHost } from '../../host/node.ts'
 import { Ottla } from '../../ottla.ts'
 import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
 import { releaseFreeMemoryRegularly } from '../tool/free-memory.ts'
+import { exposureOf, needsLogin } from './exposure.ts'
 import { readyMessage } from './ready-message.ts'
 import { protectionOf } from './security-files.ts'
 import type { RunningLogs } from './log-pipeline.ts'
@@ -59,6 +60,18 @@ export async function up(options: UpOptions): Promise<void> {
     await Promise.all([logs?.stop(), console?.stop()])
     await Promise.all([ottla.stop(), search?.stop()])
   }
+  const hasLogin = protection !== undefined
+  const exposure = await exposureOf(options, [
+    // `--override` may have changed the listeners.
+    ...ottla.broker.listeners.map(({ host, listener }) => ({
+      part: 'Kafka' as const,
+      address: host,
+      hasLogin: needsLogin(options, listener),
+    })),
+    { part: 'ZooKeeper', address: hasLogin ? '127.0.0.1' : options.host, hasLogin },
+    { part: 'Search', address: search?.address, hasLogin: false },
+    { part: 'Console', address: console?.address, hasLogin },
+  ])
   releaseFreeMemoryRegularly()
   // Set before the message is printed: its reader may send a signal at once.
   untilStopped({ stop }, { say: (text) => void process.stdout.write(`${text}\n`) })
@@ -71,6 +84,7 @@ export async function up(options: UpOptions): Promise<void> {
       console: console?.url,
       logs: logs?.summary,
       protection,
+      exposure,
       dataDir,
       advertised: options.advertise,
       command: (name) => typedCommand(name),

@@ -35,6 +35,14 @@ export const http: InputFactory = (settings, io, make) => {
   const pendingMax = settings.number('max_pending_requests', 200)
   const tls = listenerTlsOf(settings, io)
   settings.accept('threads')
+  // With Logstash, this header is how pages are allowed to send events.
+  const origin = Object.entries(responseHeaders).find(([name]) => name.toLowerCase() === 'access-control-allow-origin')?.[1]
+  const browsers = {
+    allowsOrigin: (page: string) => origin === '*' || origin === page,
+    remedy: 'To allow it, set Access-Control-Allow-Origin in response_headers',
+    changesOnGet: true,
+    logger: io.logger,
+  }
 
   let pending = 0
   const answer = async (request: HttpCall, deliver: Deliver): Promise<HttpReply> => {
@@ -80,7 +88,7 @@ export const http: InputFactory = (settings, io, make) => {
   let wake = (): void => {}
   return {
     async run(deliver) {
-      const listener = await io.httpListener.listen({ host, port, bodyBytesMax, tls }, (request) => answer(request, deliver))
+      const listener = await io.httpListener.listen({ host, port, bodyBytesMax, tls, browsers }, (request) => answer(request, deliver))
       io.logger.info('listening for HTTP requests', { host, port: listener.port })
       if (!isStopped) await new Promise<void>((done) => (wake = done))
       await listener.close()

@@ -1,4 +1,5 @@
 import type { Connection } from '../../host/host.ts'
+import { onDataUnlessBrowser } from '../../host/request-head.ts'
 import { facilities, severities } from '../../wire/syslog-names.ts'
 import { charsetOf } from '../codecs/charset.ts'
 import { codecOf } from '../codecs/codec.ts'
@@ -10,6 +11,7 @@ import { filterOf } from '../filter-plugin.ts'
 import type { Setting } from '../language/ast.ts'
 import type { Deliver } from '../deliver.ts'
 import type { InputFactory } from '../plugin-io.ts'
+import { browserWarning } from './browser-warning.ts'
 import { putMissing } from './fields.ts'
 
 /** `user.notice`, the priority of a message without one. */
@@ -117,6 +119,7 @@ export const syslog: InputFactory = (settings, io, make) => {
     return events
   }
 
+  const refused = browserWarning(io, port)
   const connections = new Set<Connection>()
   const waiting = new Set<Promise<void>>()
   let isStopped = false
@@ -143,13 +146,15 @@ export const syslog: InputFactory = (settings, io, make) => {
         connection.destroy()
       } else events.push(...eventsOf(Buffer.from(line), from))
     }
-    connection.onData((chunk) => {
+    const takeBytes = (chunk: Buffer): void => {
       lines.take(chunk, take)
       if (events.length === 0) return
       connection.pause()
       void track(events.splice(0), deliver).then(() => connection.resume())
-    })
+    }
+    const release = onDataUnlessBrowser(connection, takeBytes, refused)
     connection.onClose(() => {
+      release()
       connections.delete(connection)
       lines.flush(take)
       if (events.length > 0) void track(events.splice(0), deliver)

@@ -1,10 +1,12 @@
 import type { Connection, ListenerSocket } from '../../host/host.ts'
+import { onDataUnlessBrowser } from '../../host/request-head.ts'
 import { codecOf } from '../codecs/codec.ts'
 import type { Fields } from '../event/event.ts'
 import { wantsEcs } from '../filter.ts'
 import type { Deliver } from '../deliver.ts'
 import type { InputFactory } from '../plugin-io.ts'
 import { connectionTlsOf, listenerTlsOf } from '../tls-settings.ts'
+import { browserWarning } from './browser-warning.ts'
 import { ByteStream } from './byte-stream.ts'
 import { putMissing } from './fields.ts'
 
@@ -27,6 +29,7 @@ export const tcp: InputFactory = (settings, io, make) => {
 
   const source = ecs ? ['@metadata', 'input', 'tcp', 'source'] : undefined
   const proxy = ecs ? ['@metadata', 'input', 'tcp', 'proxy'] : undefined
+  const refused = browserWarning(io, port)
   const connections = new Set<Connection>()
   let listener: ListenerSocket | undefined
   let isStopped = false
@@ -60,7 +63,7 @@ export const tcp: InputFactory = (settings, io, make) => {
         if (!isStopped) logger.warn('events of a connection were not delivered; closing it', { from: from.ip, because: error.message })
         connection.destroy()
       }
-      connection.onData((chunk) => {
+      const take = (chunk: Buffer): void => {
         let bytes = chunk
         if (head) {
           head = Buffer.concat([head, chunk])
@@ -76,8 +79,10 @@ export const tcp: InputFactory = (settings, io, make) => {
         }
         connection.pause()
         stream.take(Buffer.from(bytes)).then(() => connection.resume(), failed)
-      })
+      }
+      const release = onDataUnlessBrowser(connection, take, refused)
       connection.onClose(() => {
+        release()
         connections.delete(connection)
         stream.end().catch(failed).finally(done)
       })

@@ -11,10 +11,10 @@ import { decodeText } from '../../wire/text-file.ts'
 
 type Format = 'json' | 'yaml' | 'cbor' | 'smile'
 
-/** Undefined for an unsupported type. */
+/** Undefined for an unsupported type, and for none: a web page can send a body without one to any server. */
 export function formatOf(contentType: string | undefined): Format | undefined {
-  if (contentType === undefined) return 'json'
-  const [, name] = /^application\/(?:x-)?(?:vnd\.elasticsearch\+)?(?:x-)?(ndjson|json|yaml|cbor|smile)\s*(?:;|$)/i.exec(contentType) ?? []
+  const [, name] =
+    /^application\/(?:x-)?(?:vnd\.elasticsearch\+)?(?:x-)?(ndjson|json|yaml|cbor|smile)\s*(?:;|$)/i.exec(contentType ?? '') ?? []
   if (name === undefined) return undefined
   return name.toLowerCase() === 'ndjson' ? 'json' : (name.toLowerCase() as Format)
 }

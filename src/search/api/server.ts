@@ -45,7 +45,8 @@ export class SearchApi {
       const contentType = call.headers['content-type']
       // A client that cannot send a body with GET puts it into the query string.
       const source = call.body.length === 0 ? params.get('source') : undefined
-      const format = formatOf(source === undefined ? contentType : params.get('source_content_type'))
+      const format = formatOf(source === undefined ? contentType : (params.get('source_content_type') ?? 'application/json'))
+      if (call.body.length > 0 && !contentType) return this.#plainError(call, 406, 'Content-Type header is missing')
       if ((call.body.length > 0 || source !== undefined) && format === undefined)
         return this.#plainError(call, 406, `Content-Type header [${contentType ?? ''}] is not supported`)
       for (const [name, value] of found.params) params.set(name, value)

@@ -12,7 +12,8 @@ export function startAdmin(
   server: ServerFacts,
   tls: ListenerTls | undefined,
 ): Promise<HttpServer> {
-  return HttpServer.start(host, { address, port, tls }, (path, query) => answer(server, commandUrl, path, query))
+  // Some commands reset statistics.
+  return HttpServer.start(host, { address, port, tls, changesOnGet: true }, (path, query) => answer(server, commandUrl, path, query))
 }
 
 async function answer(server: ServerFacts, commandUrl: string, path: string, query: URLSearchParams): Promise<HttpAnswer> {
