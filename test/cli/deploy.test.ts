@@ -327,6 +327,11 @@ const host = (name: string, nodeVersion: string, changes: Partial<HostFacts> = {
 test('well prepared hosts have no faults', () => {
   expect(faultsOf([host('a', 'v20.19.0'), host('b', 'v24.1.0')], 10 ** 7)).toEqual([])
 })
+test('data below the link to the current release is refused', () => {
+  const folders = { ...facts.folders, '/opt/ottla/current/data': facts.folders['/data'] }
+  const wrong = { ...host('a', 'v24.1.0', { folders }), dataFolders: ['/opt/ottla/current/data'] }
+  expect(faultsOf([wrong], 1)).toEqual([expect.stringContaining('would be another folder after each upgrade')])
+})
 test('all faults are named at once, each with what to do', () => {
   const wrong = host('a', 'v18.19.0', {
     manager: undefined,

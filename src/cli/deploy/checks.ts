@@ -54,6 +54,8 @@ function machineFaults(
     )
   if (facts.manager === undefined)
     faults.push(`${name} has neither systemd nor init scripts with update-rc.d or chkconfig, so servers cannot start on boot`)
+  for (const folder of dataFolders.filter((each) => `${each}/`.startsWith(`${programFolder}/current/`)))
+    faults.push(`${name}: ${folder} would be another folder after each upgrade. Keep the data outside of ${programFolder}/current`)
   for (const [folder, bytesMin] of [
     [programFolder, 3 * packageBytes] as const,
     ...dataFolders.map((each) => [each, dataBytesMin] as const),

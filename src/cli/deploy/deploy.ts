@@ -8,7 +8,7 @@ import { clusterOfNames, parseCluster, withHost, withoutHost, type Cluster } fro
 import { deployCommands, deployOptions } from './deploy-options.ts'
 import { Deployment } from './deployment.ts'
 import { connectHosts, type Examined } from './hosts.ts'
-import { readPackage } from './package-files.ts'
+import { readPackage, type Package } from './package-files.ts'
 import { ensembleFault, planExchange, planRemoval, planRestart, planSteps, stepText, type HostState, type Step } from './plan.ts'
 import { serviceNames } from './services.ts'
 
@@ -158,11 +158,12 @@ class Run {
     if (isEarly) await this.#replace(deployment, cluster)
     await deployment.run(steps, content)
     if (deployment.isLeavingAway && !isEarly) await this.#replace(deployment, cluster)
-    if (this.#command === 'uninstall') return this.#uninstalled(deployment, hosts)
-    if (steps.length > 0 && this.#command !== 'restart' && this.#command !== 'restore') await deployment.tidy(content.release)
+    if (this.#command === 'uninstall') return this.#uninstalled(deployment, hosts, content)
+    if (steps.length > 0 && this.#command !== 'restart' && this.#command !== 'restore') await deployment.tidy(content)
     if (this.#command === 'remove') {
       await deployment.remove(
         hosts.flatMap(({ host }) => (host.name === this.#name ? [host.name] : [])),
+        content,
         { withData: false },
       )
       save()
@@ -184,10 +185,11 @@ class Run {
     for (const service of serviceNames) await deployment.inSync(service)
     this.#say('It is now.')
   }
-  async #uninstalled(deployment: Deployment, hosts: readonly Examined[]): Promise<number> {
+  async #uninstalled(deployment: Deployment, hosts: readonly Examined[], content: Package): Promise<number> {
     const withData = this.#options.has('delete-data')
     await deployment.remove(
       hosts.map(({ host }) => host.name),
+      content,
       { withData },
     )
     this.#say(withData ? 'Ottla and its data are gone from all hosts.' : 'Ottla is gone from all hosts. The data is still there.')

@@ -8,6 +8,7 @@ import { blockedWays, type Examined } from './hosts.ts'
 import { brokerIdIn, membersOf } from './members.ts'
 import type { Package } from './package-files.ts'
 import { stepText, type HostState, type Step } from './plan.ts'
+import type { Installation } from './removal.ts'
 import {
   configFileOf,
   dataFoldersOf,
@@ -242,20 +243,29 @@ export class Deployment {
     }
   }
   /** Points `current` to the release and removes the others. */
-  async tidy(release: string): Promise<void> {
-    const { program } = this.cluster.folders
-    await Promise.all(this.members.map(({ host }) => this.#hosts.get(host.name)!.ssh.call('tidy', { program, release })))
+  async tidy(content: Package): Promise<void> {
+    await Promise.all(
+      this.members.map(({ host: { name } }) =>
+        this.#hosts.get(name)!.ssh.call('tidy', { installation: this.#installation(name, content), release: content.release }),
+      ),
+    )
   }
-  /** Removes everything but the data, or also that. */
-  async remove(names: readonly string[], { withData }: { withData: boolean }): Promise<void> {
-    const { program, config, logs } = this.cluster.folders
+  /** Removes Ottla but not the data, or also that. */
+  async remove(names: readonly string[], content: Package, { withData }: { withData: boolean }): Promise<void> {
     await Promise.all(
       names.map(async (name) => {
-        const { ssh, host } = this.#hosts.get(name)!
-        const data = Object.values(dataFoldersOf(this.cluster, host)).flat()
-        await ssh.call('remove', { folders: withData ? [program, config, logs, ...data] : [program, config] })
+        const left = await this.#hosts.get(name)!.ssh.call('remove', { installation: this.#installation(name, content), withData })
+        for (const folder of left) this.#options.say(`${name}: ${folder} stays, with the files in it that are not Ottla's program`)
       }),
     )
+  }
+  #installation(name: string, { files }: Package): Installation {
+    return {
+      folders: this.cluster.folders,
+      dataFolders: Object.values(dataFoldersOf(this.cluster, this.#hosts.get(name)!.host)).flat(),
+      // A removal that is interrupted must not leave half a release with its package.json.
+      packageNames: [...new Set(['package.json', 'package.json.new', ...files.map(({ path }) => path.split('/')[0])])],
+    }
   }
 
   async #apply(
@@ -286,8 +296,10 @@ export class Deployment {
     if (kind !== 'write') await ssh.call('restart', { manager, name: service })
   }
   async #retire(name: string, service: ServiceName): Promise<void> {
-    const { ssh, facts } = this.#hosts.get(name)!
-    await ssh.call('retire', { manager: facts.manager!, name: service, config: configFileOf(this.cluster, service) })
+    const { ssh, facts, originals } = this.#hosts.get(name)!
+    // The configuration of Apache may have the same path as Ottla's own.
+    const files = originals[service] ? [] : [configFileOf(this.cluster, service)]
+    await ssh.call('retire', { manager: facts.manager!, name: service, files })
   }
 
   async #drain(name: string): Promise<void> {

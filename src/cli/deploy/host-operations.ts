@@ -29,6 +29,7 @@ import { clusterState, withZooKeeper, type ClusterState } from './cluster-state.
 import { moveOn } from './departure.ts'
 import { dismissOriginal, findOriginals, recallOriginal } from './originals.ts'
 import type { PackedFile } from './package-files.ts'
+import { hasData, removeInstallation, removeReleases, type Installation } from './removal.ts'
 import {
   control,
   disableScript,
@@ -143,7 +144,7 @@ export function hostOperations() {
         userId: (await userOf(user))?.userId,
         withData: folders.filter(hasData),
         releases: existsSync(join(program, 'releases'))
-          ? readdirSync(join(program, 'releases')).filter((name) => !name.endsWith('.part'))
+          ? readdirSync(join(program, 'releases')).filter((name) => existsSync(join(program, 'releases', name, 'package.json')))
           : [],
       }
     },
@@ -176,30 +177,26 @@ export function hostOperations() {
       return Promise.all(addresses.map(whyUnreachable))
     },
 
-    /** Unpacks the package next to its place and renames the folder at last, so that half a package is never used. */
+    /** Writes package.json last, which marks a release as whole. The folder may be there already, with data in it. */
     async unpack({ folder, files }: { folder: string; files: readonly PackedFile[] }, packed: Buffer): Promise<void> {
-      const part = `${folder}.part`
-      rmSync(part, { recursive: true, force: true })
       const bytes = gunzipSync(packed)
       let position = 0
       for (const { path, size, mode } of files) {
-        const file = join(part, path)
+        const file = join(folder, path === 'package.json' ? 'package.json.new' : path)
         mkdirSync(dirname(file), { recursive: true, mode: 0o755 })
         writeFileSync(file, bytes.subarray(position, (position += size)), { mode })
       }
-      rmSync(folder, { recursive: true, force: true })
-      renameSync(part, folder)
+      renameSync(join(folder, 'package.json.new'), join(folder, 'package.json'))
     },
     /** Points `current` to the release, for people and scripts, and removes the releases that no server uses. */
-    async tidy({ program, release }: { program: string; release: string }): Promise<void> {
-      const link = join(program, 'current')
+    async tidy({ installation, release }: { installation: Installation; release: string }): Promise<void> {
+      const link = join(installation.folders.program, 'current')
       if (linkTarget(link) !== `releases/${release}`) {
         rmSync(`${link}.new`, { force: true })
         symlinkSync(`releases/${release}`, `${link}.new`)
         renameSync(`${link}.new`, link)
       }
-      for (const name of readdirSync(join(program, 'releases')))
-        if (name !== release) rmSync(join(program, 'releases', name), { recursive: true, force: true })
+      removeReleases(installation, release)
     },
 
     /** Writes the files of a service and lets it start on boot. Does not touch the running server. */
@@ -240,8 +237,8 @@ export function hostOperations() {
       }
     },
 
-    /** Stops a service for good. Its data and its log stay. */
-    async retire({ manager, name, config }: { manager: ServiceManager; name: ServiceName; config: string }): Promise<void> {
+    /** Stops a service for good. Its data and its log stay. `files` are removed. */
+    async retire({ manager, name, files }: { manager: ServiceManager; name: ServiceName; files: readonly string[] }): Promise<void> {
       if (existsSync(serviceFileOf(manager, name))) {
         await control(manager, name, 'stop')
         if (manager === 'systemd') await run('systemctl', ['disable', `ottla-${name}.service`])
@@ -249,11 +246,11 @@ export function hostOperations() {
         if (manager === 'systemd') await run('systemctl', ['daemon-reload'])
         else await disableScript(`ottla-${name}`)
       }
-      rmSync(config, { force: true })
+      for (const file of files) rmSync(file, { force: true })
     },
-    /** Removes folders of Ottla, and those above that are empty then. */
-    async remove({ folders }: { folders: readonly string[] }): Promise<void> {
-      for (const folder of folders) rmSync(folder, { recursive: true, force: true })
+    /** Returns the folders that stay, because they contain other files. */
+    async remove({ installation, withData }: { installation: Installation; withData: boolean }): Promise<string[]> {
+      return removeInstallation(installation, { withData })
     },
     /** Returns the number of replicas that the broker still has. */
     async moveAway({ connect, brokerId }: { connect: string; brokerId: number }): Promise<number> {
@@ -285,12 +282,6 @@ function linkTarget(path: string): string | undefined {
   } catch {
     return undefined
   }
-}
-/** An ensemble without any transaction has at most the first, empty snapshot. */
-function hasData(folder: string): boolean {
-  if (existsSync(join(folder, 'meta.properties'))) return true
-  const files = join(folder, 'version-2')
-  return existsSync(files) && readdirSync(files).some((name) => /^(?:log\.|snapshot\.(?!0$))/.test(name))
 }
 /** The nearest folder above that exists. */
 function existing(path: string): string {

@@ -11,6 +11,9 @@ export const serviceTitles = { zookeeper: 'ZooKeeper', kafka: 'Kafka' } as const
 /** The environment of a server's process holds its service and the fingerprint of the files that it was started with. */
 export const stampName = 'OTTLA_DEPLOYED'
 
+/** The first line of a configuration that `ottla deploy` owns begins with this. */
+export const writtenMark = '# Written by `ottla deploy`'
+
 export interface DeployedFile {
   readonly path: string
   readonly text: string
@@ -147,7 +150,7 @@ function brokerSettings(cluster: Cluster, { host, brokerId }: Member, members: r
 /** As `java.util.Properties` reads it. */
 const escaped = (text: string): string => text.replaceAll('\\', '\\\\').replace(/^[ ]/, '\\ ')
 const propertiesText = (settings: Settings): string =>
-  `# Written by \`ottla deploy\`, which replaces changes. Change the settings in cluster.yml.\n${Object.entries(settings)
+  `${writtenMark}, which replaces changes. Change the settings in cluster.yml.\n${Object.entries(settings)
     .map(([key, value]) => `${key}=${escaped(value)}\n`)
     .join('')}`
 
