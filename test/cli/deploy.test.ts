@@ -365,6 +365,12 @@ test('the command for the remote shell is one line, and its quotes are even for 
   const words = execFileSync('sh', ['-c', `set -- ${remoteCommand}; printf '%s\\n' "$#" "$1" "$2"`], { encoding: 'utf8' })
   expect(words).toBe('6\nexec\nsh\n')
 })
+test('the agent runs as a text without a path', () => {
+  const program = `import('data:text/javascript;base64,' + fs.readFileSync(process.argv[1], 'base64'))`
+  const agent = resolve(import.meta.dirname, '../../dist/cli/start/agent.js')
+  const input = '{"operation":"hush","size":0}\n'
+  expect(execFileSync(process.execPath, ['-e', program, agent], { input, encoding: 'utf8', stdio: 'pipe' })).toContain('{"output":null}')
+})
 test('hosts receive the files that npm would pack', () => {
   const root = resolve(import.meta.dirname, '../..')
   const packed = JSON.parse(

@@ -59,7 +59,7 @@ else
           await on(
             name,
             `cat >/etc/systemd/system/${service}.service`,
-            `[Service]\nUser=kafka\nExecStart=${command}\nRestart=on-failure\n\n[Install]\nWantedBy=multi-user.target\n`,
+            `[Unit]\n${service === 'kafka' ? 'Requires=zookeeper.service' : ''}\n[Service]\nUser=kafka\nExecStart=${command}\nRestart=on-failure\n\n[Install]\nWantedBy=multi-user.target\n`,
           )
           await on(name, `systemctl daemon-reload; systemctl enable --now ${service}`)
         } else

@@ -44,6 +44,8 @@ async function main(): Promise<void> {
 /** A program that failed says more than its exit code. */
 const messageOf = ({ message, stderr }: Error & { stderr?: string }): string => (stderr?.trim() ? stderr.trim() : message)
 
+// With a stricter umask of root, the servers' user could not read the program.
+process.umask(0o022)
 // The host's timers do not keep a process alive.
 setInterval(() => {}, 0x7fff_ffff)
 void main()

@@ -135,7 +135,8 @@ class Run {
     const content = readPackage()
     // What is going to be removed need not be in order.
     if (this.#command !== 'uninstall') faults.push(...(await deployment.faults(content.size)))
-    if (this.#command !== 'replace' && this.#command !== 'restore')
+    if (this.#command === 'replace') faults.push(...(await deployment.replacementFaults()))
+    else if (this.#command !== 'restore')
       for (const { host } of hosts.filter(({ host }) => deployment.runsApache(host.name)))
         faults.push(`${host.name} runs servers of Apache. \`ottla deploy replace\` puts Ottla into their place, on the same data`)
     const states = faults.length === 0 ? await deployment.states(content.release) : []

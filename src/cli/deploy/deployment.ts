@@ -6,16 +6,19 @@ import type { Cluster } from './cluster-file.ts'
 import type { ClusterState } from './cluster-state.ts'
 import { blockedWays, type Examined } from './hosts.ts'
 import { brokerIdIn, membersOf } from './members.ts'
+import { optionsScript } from './original-options.ts'
 import type { Package } from './package-files.ts'
 import { stepText, type HostState, type Step } from './plan.ts'
 import type { Installation } from './removal.ts'
 import {
   configFileOf,
   dataFoldersOf,
+  optionsFileOf,
   portsOf,
   serviceFileOf,
   serviceNames,
   servicesOf,
+  serviceTitles,
   zookeeperAddress,
   zookeeperConnect,
   type Original,
@@ -24,6 +27,7 @@ import {
   type ServiceName,
 } from './services.ts'
 import { settingFaults } from './setting-faults.ts'
+import { HostError } from './ssh-host.ts'
 
 interface DeploymentOptions {
   readonly timeoutMs: number
@@ -118,6 +122,25 @@ export class Deployment {
     return [...new Set([...wrongSettings, ...this.#idleSettings(), ...found, ...wayFaults(await blockedWays(hosts))])]
   }
 
+  /** Why servers of Apache cannot be replaced. */
+  async replacementFaults(): Promise<string[]> {
+    const faults = this.#aboutOriginals(({ obstacles }) => obstacles)
+    if (faults.length > 0 || [...this.#hosts.values()].every(({ originals }) => !originals.kafka?.isRunning)) return faults
+    // Without that, no step could be followed to its end.
+    return Object.keys((await this.clusterState()).brokers).length > 0
+      ? []
+      : [
+          `No broker can be seen in ZooKeeper at ${zookeeperConnect(this.cluster, this.members)}, without a login and without TLS. ` +
+            'If the cluster is still starting, repeat the command. Otherwise replace the servers by hand',
+        ]
+  }
+  #aboutOriginals(sentences: (original: Original) => readonly string[] | undefined): string[] {
+    return [...this.#hosts.values()].flatMap(({ host, originals }) =>
+      serviceNames.flatMap((name) =>
+        ((originals[name] && sentences(originals[name])) ?? []).map((text) => `${host.name}: Apache ${serviceTitles[name]} ${text}`),
+      ),
+    )
+  }
   /** Settings of the file for servers that keep the configuration of Apache. */
   #idleSettings(): string[] {
     return this.cluster.hosts.flatMap(({ name, broker }) => {
@@ -230,6 +253,7 @@ export class Deployment {
         }),
       )
     }
+    await this.#tryServers(steps, release)
     const before = new Map<number, string>()
     for (const step of steps) {
       if (step.kind === 'copy') continue
@@ -241,6 +265,33 @@ export class Deployment {
       else if (step.kind === 'retire') await this.#retire(step.host, step.service)
       else await this.#apply(step, release, before)
     }
+  }
+  /** Before any server stops, Ottla reads the files of Apache that it is about to start with, on their host and as their user. */
+  async #tryServers(steps: readonly Step[], release: string): Promise<void> {
+    const faults = await Promise.all(
+      steps.map(async (step) => {
+        if (step.kind !== 'replace' && (step.kind !== 'restart' || step.why === undefined)) return []
+        const { ssh, originals } = this.#hosts.get(step.host)!
+        const original = originals[step.service]
+        if (original === undefined) return []
+        const script = original.options ? optionsScript(original.options) : 'exec "$@"'
+        try {
+          await ssh.call('trial', { ...this.#changeOf(step.host, step.service, release), configFile: original.configFile, script })
+          return []
+        } catch (error) {
+          if (!(error instanceof HostError)) throw error
+          return [`- ${error.message} (${serviceTitles[step.service]}).\n`]
+        }
+      }),
+    )
+    if (faults.flat().length > 0) throw new UsageError(`Ottla would not start:\n${faults.flat().join('')}No server was stopped.`)
+  }
+  #changeOf(host: string, name: ServiceName, release: string) {
+    const member = this.members.find((each) => each.host.name === host)!
+    const { files, folders, user } = this.#servicesOf(member, release).find((service) => service.name === name)!
+    const releases = `${this.cluster.folders.program}/releases`
+    const ownFolders = [releases, ...Object.values(this.cluster.folders)]
+    return { manager: this.#hosts.get(host)!.facts.manager!, name, files, folders, user, release: `${releases}/${release}`, ownFolders }
   }
   /** Points `current` to the release and removes the others. */
   async tidy(content: Package): Promise<void> {
@@ -289,16 +340,15 @@ export class Deployment {
       return ssh.call('recall', { config, name: service })
     }
     if (kind !== 'restart' || step.why !== undefined) {
-      const { files, folders, user } = this.#servicesOf(member, release).find(({ name }) => name === service)!
       if (kind === 'replace') await ssh.call('dismiss', { config, name: service })
-      await ssh.call('configure', { manager, name: service, files, folders, user })
+      await ssh.call('configure', this.#changeOf(host, service, release))
     }
     if (kind !== 'write') await ssh.call('restart', { manager, name: service })
   }
   async #retire(name: string, service: ServiceName): Promise<void> {
     const { ssh, facts, originals } = this.#hosts.get(name)!
     // The configuration of Apache may have the same path as Ottla's own.
-    const files = originals[service] ? [] : [configFileOf(this.cluster, service)]
+    const files = [(originals[service] ? optionsFileOf : configFileOf)(this.cluster, service)]
     await ssh.call('retire', { manager: facts.manager!, name: service, files })
   }
 
@@ -328,11 +378,12 @@ export class Deployment {
   }
   /** What is worth knowing, and no fault. */
   notes(): string[] {
-    return [...this.#hosts.values()].flatMap(({ host, ssh, facts }) =>
+    const ofProcessors = [...this.#hosts.values()].flatMap(({ host, ssh, facts }) =>
       facts.processor !== process.arch && Number(/^v(\d+)/.exec(ssh.nodeVersion)?.[1]) < 24
         ? [`${host.name} has another processor than this machine (${facts.processor}). Without Node 24 there, it cannot read zstd`]
         : [],
     )
+    return [...ofProcessors, ...this.#aboutOriginals(({ notes }) => notes)]
   }
   async hasAllBrokers(): Promise<boolean> {
     const { brokers } = await this.clusterState()

@@ -25,6 +25,7 @@ import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { portHolder } from '../tool/port-holder.ts'
 import { argumentsOf } from '../tool/processes.ts'
+import { quoted } from '../tool/typed-command.ts'
 import { clusterState, withZooKeeper, type ClusterState } from './cluster-state.ts'
 import { moveOn } from './departure.ts'
 import { dismissOriginal, findOriginals, recallOriginal } from './originals.ts'
@@ -36,10 +37,10 @@ import {
   enabledServices,
   enableScript,
   managerHere,
-  runFirst,
   runningServices,
   type RunningServices,
 } from './service-manager.ts'
+import { makeUser, openWay, runAs, userOf } from './service-user.ts'
 import { serviceFileOf, type DeployedFile, type Originals, type ServiceManager, type ServiceName } from './services.ts'
 
 const run = promisify(execFile)
@@ -89,6 +90,10 @@ interface ServiceChange {
   readonly files: readonly DeployedFile[]
   readonly folders: readonly string[]
   readonly user: string
+  /** The folder of the package. */
+  readonly release: string
+  /** The folders that `ottla deploy` makes. */
+  readonly ownFolders: readonly string[]
 }
 
 const connectMs = 3_000
@@ -199,9 +204,20 @@ export function hostOperations() {
       removeReleases(installation, release)
     },
 
+    /** Runs `trial.js` as the service would run the server. Rejects with the reason why that would not start. */
+    async trial(change: ServiceChange & { configFile: string; script: string }): Promise<void> {
+      const { name, user, release, configFile, script } = change
+      await openWayFor(change)
+      await runAs(
+        user,
+        `set -- ${[process.execPath, `${release}/dist/cli/deploy/trial.js`, name, configFile].map(quoted).join(' ')}\n${script}`,
+      )
+    },
     /** Writes the files of a service and lets it start on boot. Does not touch the running server. */
-    async configure({ manager, name, files, folders, user }: ServiceChange): Promise<void> {
+    async configure(change: ServiceChange): Promise<void> {
+      const { manager, name, files, folders, user } = change
       const { userId, groupId } = (await userOf(user)) ?? (await makeUser(user))
+      await openWayFor(change)
       for (const folder of folders) {
         if (existsSync(folder)) continue
         mkdirSync(folder, { recursive: true, mode: 0o755 })
@@ -263,6 +279,11 @@ export function hostOperations() {
   }
 }
 
+function openWayFor({ user, release, folders, files, ownFolders }: ServiceChange): Promise<void> {
+  // The file of the service itself is read by root.
+  const read = files.filter(({ mode }) => mode === 0o640).map(({ path }) => dirname(path))
+  return openWay(user, [release, ...folders.filter((folder) => folder.startsWith('/')), ...read], ownFolders)
+}
 /** Undefined if the process has ended without removing its file. */
 function lockHolder(): number | undefined {
   try {
@@ -324,26 +345,4 @@ function whyUnreachable({ host, port, answers }: TestedAddress): Promise<string 
     socket.on('timeout', () => end(`no answer within ${connectMs / 1000} s`))
     socket.on('error', (error) => end(error.message))
   })
-}
-
-interface User {
-  readonly userId: number
-  readonly groupId: number
-}
-async function userOf(name: string): Promise<User | undefined> {
-  try {
-    const [userId, groupId] = await Promise.all(['-u', '-g'].map(async (option) => Number((await run('id', [option, name])).stdout)))
-    return { userId, groupId }
-  } catch {
-    return undefined
-  }
-}
-async function makeUser(name: string): Promise<User> {
-  await runFirst(
-    ['useradd', '--system', '--user-group', '--no-create-home', '--home-dir', '/', '--shell', '/usr/sbin/nologin', name],
-    ['adduser', '-S', '-D', '-H', '-s', '/sbin/nologin', name],
-  )
-  const made = await userOf(name)
-  if (made === undefined) throw new Error(`the user ${name} could not be made`)
-  return made
 }

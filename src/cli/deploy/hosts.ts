@@ -2,7 +2,16 @@
 import type { BlockedWay } from './checks.ts'
 import type { Cluster, ClusterHost } from './cluster-file.ts'
 import type { HostFacts } from './host-operations.ts'
-import { configFileOf, dataFoldersOf, portsOf, serviceFileOf, serviceNames, withOriginals, type Originals } from './services.ts'
+import {
+  configFileOf,
+  dataFoldersOf,
+  optionsFileOf,
+  portsOf,
+  serviceFileOf,
+  serviceNames,
+  withOriginals,
+  type Originals,
+} from './services.ts'
 import { HostError, SshHost, type SshOptions } from './ssh-host.ts'
 
 export interface Examined {
@@ -78,6 +87,7 @@ async function examine(cluster: Cluster, written: ClusterHost, ssh: SshHost): Pr
       `${folders.kafka[0]}/meta.properties`,
       ...serviceNames.flatMap((service) => [
         configFileOf(cluster, service),
+        optionsFileOf(cluster, service),
         serviceFileOf('systemd', service),
         serviceFileOf('init', service),
       ]),

@@ -1,8 +1,10 @@
 /** The files that a host needs for its servers: configuration, `myid`, and a systemd unit or an init script. Pure. */
 import { createHash } from 'node:crypto'
+import { resolve } from 'node:path/posix'
 import { parseProperties } from '../../wire/properties.ts'
 import { allocatorSettings } from '../tool/allocator.ts'
 import type { Cluster, ClusterHost, Settings } from './cluster-file.ts'
+import { optionsScript, type OriginalOptions } from './original-options.ts'
 
 export type ServiceName = 'zookeeper' | 'kafka'
 export const serviceNames = ['zookeeper', 'kafka'] as const
@@ -24,6 +26,8 @@ export interface Service {
   readonly fingerprint: string
   /** The text of its configuration. */
   readonly config: string
+  /** What it takes over from a server of Apache. */
+  readonly options: OriginalOptions | undefined
   /** The user that runs it. */
   readonly user: string
   readonly files: readonly DeployedFile[]
@@ -34,14 +38,28 @@ export interface Service {
 /** A server of Apache whose place Ottla's takes. Its configuration stays where it is, and in use. */
 export interface Original {
   readonly configFile: string
+  /** With the overrides of its command line. */
   readonly text: string
   readonly user: string
   /** It has not been replaced yet. */
   readonly isRunning: boolean
+  /** Undefined if Ottla 0.1.0 has replaced it. */
+  readonly options?: OriginalOptions | undefined
+  /** Why it cannot be replaced, and what is worth knowing. Each continues a sentence whose subject is the server. */
+  readonly obstacles?: readonly string[] | undefined
+  readonly notes?: readonly string[]
 }
 export type Originals = Partial<Readonly<Record<ServiceName, Original>>>
-const parsed = (original: Original | undefined): Settings =>
-  Object.fromEntries(parseProperties(original?.text ?? '').map(({ key, value }) => [key, value.trim()]))
+function parsed({ text, options }: Original): Settings {
+  const absolute = (key: string, value: string): string =>
+    options && value !== '' && /^(?:log\.dirs?|dataDir|dataLogDir)$/.test(key)
+      ? value
+          .split(',')
+          .map((folder) => resolve(options.folder, folder.trim()))
+          .join(',')
+      : value
+  return Object.fromEntries(parseProperties(text).map(({ key, value }) => [key, absolute(key, value.trim())]))
+}
 /** The host with the settings of the servers that are or were Apache's. */
 export const withOriginals = (host: ClusterHost, { kafka, zookeeper }: Originals): ClusterHost => ({
   ...host,
@@ -69,6 +87,7 @@ interface Platform {
 
 export const configFileOf = (cluster: Cluster, service: ServiceName): string =>
   `${cluster.folders.config}/${service === 'zookeeper' ? 'zoo.cfg' : 'server.properties'}`
+export const optionsFileOf = (cluster: Cluster, service: ServiceName): string => `${cluster.folders.config}/${service}.original.sh`
 export const serviceFileOf = (manager: ServiceManager, service: ServiceName): string =>
   manager === 'systemd' ? `/etc/systemd/system/ottla-${service}.service` : `/etc/init.d/ottla-${service}`
 /** Where the servers keep their data. */
@@ -185,20 +204,23 @@ function serviceOf(
   const config = original?.text ?? platform.present[configFile] ?? written
   const user = original?.user ?? cluster.user
   const logs = `${cluster.folders.logs}/${name}`
+  const options = original?.options ? [{ path: optionsFileOf(cluster, name), text: optionsScript(original.options), mode: 0o640 }] : []
+  const launch = { name, configFile, user, logs, prefix: options.map(({ path }) => `/bin/sh ${path} `).join('') }
   const text = (fingerprint: string): string =>
-    (platform.manager === 'systemd' ? systemdUnit : initScript)(platform, { name, configFile, user, logs, stamp: `${name}:${fingerprint}` })
+    (platform.manager === 'systemd' ? systemdUnit : initScript)(platform, { ...launch, stamp: `${name}:${fingerprint}` })
   const fingerprint = createHash('sha256')
-    .update([text(''), config, ...others.map((file) => file.text)].join('\0'))
+    .update([text(''), config, ...[...others, ...options].map((file) => file.text)].join('\0'))
     .digest('hex')
     .slice(0, 16)
   return {
     name,
     fingerprint,
     config,
+    options: original?.options,
     user,
     files: [
       // Settings may hold passwords.
-      ...(original ? [] : [{ path: configFile, text: config, mode: 0o640 }, ...others]),
+      ...(original ? options : [{ path: configFile, text: config, mode: 0o640 }, ...others]),
       { path: serviceFileOf(platform.manager, name), text: text(fingerprint), mode: platform.manager === 'systemd' ? 0o644 : 0o755 },
     ],
     folders: [...dataFolders, logs],
@@ -212,12 +234,14 @@ interface Launch {
   readonly user: string
   readonly logs: string
   readonly stamp: string
+  /** The words before the server's command. */
+  readonly prefix: string
 }
 const pathOf = ({ nodeFolder }: Platform): string =>
   [...new Set([nodeFolder, '/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'])].join(':')
 const titleOf = (service: ServiceName): string => (service === 'zookeeper' ? 'ZooKeeper server (Ottla)' : 'Kafka broker (Ottla)')
 
-function systemdUnit(platform: Platform, { name, configFile, user, stamp }: Launch): string {
+function systemdUnit(platform: Platform, { name, configFile, user, stamp, prefix }: Launch): string {
   const command = name === 'zookeeper' ? 'bin/zkServer.sh start-foreground' : 'bin/kafka-server-start.sh'
   return `# Written by \`ottla deploy\`, which replaces changes.
 [Unit]
@@ -230,7 +254,7 @@ StartLimitIntervalSec=0
 User=${user}
 Environment=PATH=${pathOf(platform)}
 Environment=${stampName}=${stamp}
-ExecStart=${platform.release}/${command} ${configFile}
+ExecStart=${prefix}${platform.release}/${command} ${configFile}
 Restart=always
 RestartSec=1
 LimitNOFILE=100000
@@ -242,11 +266,11 @@ WantedBy=multi-user.target
 }
 
 /** The keeper starts a server again that has ended, as systemd does, and rotates its log. */
-function initScript(platform: Platform, { name, configFile, user, logs, stamp }: Launch): string {
+function initScript(platform: Platform, { name, configFile, user, logs, stamp, prefix }: Launch): string {
   const modules = `${platform.release}/dist/cli`
   const script = name === 'zookeeper' ? 'zookeeper/zookeeper-server-start.js' : 'kafka/kafka-server-start.js'
   const variables = Object.entries(name === 'kafka' ? allocatorSettings() : {}).map(([key, value]) => `${key}=${value} `)
-  const command = `${variables.join('')}node ${modules}/deploy/keeper.js ${logs}/${name}.log ${modules}/${script} ${configFile}`
+  const command = `${variables.join('')}${prefix}node ${modules}/deploy/keeper.js ${logs}/${name}.log ${modules}/${script} ${configFile}`
   return `#!/bin/sh
 ### BEGIN INIT INFO
 # Provides:          ottla-${name}

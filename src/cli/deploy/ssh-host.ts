@@ -4,8 +4,11 @@ import { readFileSync } from 'node:fs'
 import { linePrefix, type AgentRequest, type AgentResponse } from './agent-protocol.ts'
 import type { HostOperations } from './host-operations.ts'
 
-/** Node 16 can run the agent, which then tells the rest about the host. */
-const agentNodeMajorMin = 16
+/** Node 18.15, the first with `statfs`, can run the agent, which then tells the rest about the host. */
+function runsAgent(version: string): boolean {
+  const [major, minor] = version.replace('v', '').split('.').map(Number)
+  return major >= 20 || (major === 18 && minor >= 15)
+}
 /** Longer than any operation on a host: the stop of a server may take minutes. */
 const callMsMax = 600_000
 
@@ -17,9 +20,11 @@ const greeting = [
   'PATH=$PATH:/usr/local/bin:/opt/node/bin:/usr/sbin:/sbin; export PATH',
   'node=$(command -v node || command -v nodejs)',
   'if [ -z "$node" ]; then echo "ottla-agent {\\"node\\":null}"; exit 0; fi',
-  'root=true; sudo=',
+  'root=true; sudo=; failure=',
   'if [ "$(id -u)" -ne 0 ]; then if sudo -n true 2>/dev/null; then sudo="sudo -n"; else root=false; fi; fi',
-  'echo "ottla-agent {\\"node\\":\\"$("$node" --version)\\",\\"root\\":$root}"',
+  'version=$("$node" --version) && $sudo "$node" -e 0 </dev/null || failure=$?',
+  'if [ -n "$failure" ]; then echo "$node ends with code $failure" >&2; echo "ottla-agent {\\"node\\":false}"; exit 0; fi',
+  'echo "ottla-agent {\\"node\\":\\"$version\\",\\"root\\":$root}"',
   'exec $sudo "$node" -e "$1"',
 ].join('\n')
 const loader = [
@@ -31,7 +36,8 @@ const loader = [
 export const remoteCommand = `exec sh -c '${greeting.replaceAll('\n', '; ')}' sh '${loader}'`
 
 interface Greeting {
-  readonly node: string | null
+  /** Its version. Null if there is none, false if it cannot start. */
+  readonly node: string | null | false
   readonly root?: boolean
 }
 export interface SshOptions {
@@ -104,6 +110,7 @@ export class SshHost {
       end(error.message)
     })
     child.on('close', () => end(complaint.trim().split('\n').at(-1) || 'ssh has ended'))
+    const closed = new Promise((done) => child.on('close', done))
 
     const line = await greeted
     if (line === undefined) throw new HostError(`${name}: ${whyRefused(complaint, destination)}`)
@@ -113,8 +120,13 @@ export class SshHost {
       throw new HostError(`${name} ${why}`)
     }
     if (node === null) return refuse('has no Node. Install version 20.19 or newer; the rest of the host is checked then')
-    if (Number(/^v(\d+)/.exec(node)?.[1]) < agentNodeMajorMin)
-      return refuse(`has Node ${node}. Install version 20.19 or newer; the rest of the host is checked then`)
+    if (node === false) {
+      // The reason comes on standard error, which may arrive later.
+      child.stdin.end()
+      await closed
+      return refuse(whyNodeFails(complaint))
+    }
+    if (!runsAgent(node)) return refuse(`has Node ${node}. Install version 20.19 or newer; the rest of the host is checked then`)
     if (!root) return refuse('does not let this user become root. Connect as root, or allow `sudo` without a password for this user')
     const agent = readFileSync(new URL('../../../dist/cli/start/agent.js', import.meta.url))
     child.stdin.write(String(agent.length).padStart(8, '0'))
@@ -159,6 +171,14 @@ export class SshHost {
 
 const broken = (name: string, why: string): HostError =>
   new HostError(`${name}: the connection broke (${why}). Repeat the command: it goes on from here`)
+function whyNodeFails(complaint: string): string {
+  const lines = complaint.trim().split(/\r?\n/)
+  const library = lines.find((line) => /GLIBC|CXXABI/.test(line))
+  return library === undefined
+    ? `has a Node that cannot start (${lines.slice(-2).join('; ')}). Install version 20.19 or newer, in a build for this system`
+    : `has a Node that cannot start, because the system's glibc or libstdc++ is too old for it (${library}). ` +
+        'Install version 20.19 or newer, in a build for these libraries, or update the system'
+}
 function whyRefused(complaint: string, destination: string): string {
   const last = complaint.trim().split('\n').at(-1) ?? ''
   const words = last === '' ? 'ssh ended without a word' : last

@@ -8,12 +8,13 @@ export function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }
 
-const scripts = fileURLToPath(new URL('../../../bin', import.meta.url))
+/** A function, because the agent of `ottla deploy` loads this file and has no path. */
+const scripts = (): string => fileURLToPath(new URL('../../../bin', import.meta.url))
 
 /** The command for a script of `bin/`: its name if it is on the path, `npx` in a project that has the package, otherwise its path. */
 export function typedCommand(
   name: string,
-  { folder = process.cwd(), path = process.env['PATH'] ?? '', bin = scripts }: { folder?: string; path?: string; bin?: string } = {},
+  { folder = process.cwd(), path = process.env['PATH'] ?? '', bin = scripts() }: { folder?: string; path?: string; bin?: string } = {},
 ): string {
   const script = join(bin, name)
   const leadsHere = (candidate: string): boolean => {

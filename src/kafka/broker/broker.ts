@@ -125,6 +125,13 @@ export class Broker {
   }
 }
 
+/** Reads the logins, keys and certificates as a start does, without ZooKeeper, ports and data. Rejects with the same reasons. */
+export async function checkStart(host: Host, settings: BrokerSettings, { loginFile, zooKeeperProperties }: BrokerOptions): Promise<void> {
+  zooKeeperConnection(host, { settings, loginFile, properties: zooKeeperProperties })
+  const file = loginFile === undefined ? undefined : await loginFileAt(host, loginFile)
+  new BrokerLogins(host, { settings, credentials: { of: async () => undefined }, file, stopped: AbortSignal.abort() }).amongBrokers()
+}
+
 async function startRooms(
   host: Host & { readonly logger: LeveledLogger },
   settings: BrokerSettings,

@@ -26,7 +26,7 @@ export const anonymous = 'User:ANONYMOUS'
 
 interface BrokerLoginsOptions {
   readonly settings: BrokerSettings
-  readonly credentials: ScramCredentials
+  readonly credentials: Pick<ScramCredentials, 'of'>
   /** Undefined if there are none. */
   readonly tokens?: DelegationTokens | undefined
   readonly file: LoginFile | undefined
