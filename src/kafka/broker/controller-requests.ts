@@ -1,7 +1,7 @@
 /** Handles LeaderAndIsr, StopReplica and UpdateMetadata, whether the controller is in this process or sends them over a connection. */
 import { uuidZero } from '../../wire/schema.ts'
 import { securityProtocols } from '../metadata/broker-znode.ts'
-import { isPartitionIndex } from '../metadata/topic-names.ts'
+import { isPartitionIndex } from '../protocol/topic-names.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { RequestOf, ResponseTo } from '../protocol/api.ts'
 import { errors } from '../protocol/errors.ts'

@@ -18,7 +18,7 @@ import {
 } from './cluster-znodes.ts'
 import { decodeEntityConfig, encodeConfigChange, encodeEntityConfig, type ConfigChange, type ConfigOverrides } from './config-znodes.ts'
 import { decodePartitionState, type PartitionState } from './partition-state-znode.ts'
-import { topicNameFault } from './topic-names.ts'
+import { topicNameFault } from '../protocol/topic-names.ts'
 import { decodeTopic, encodeTopic, type TopicAssignment } from './topic-znode.ts'
 import { ZnodeError } from './znode-json.ts'
 import { paths, persistentPaths, type ConfigType } from './znode-paths.ts'

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { assignReplicas, assignmentFault } from '../../../src/kafka/metadata/replica-assignment.ts'
-import { collides, topicNameFault } from '../../../src/kafka/metadata/topic-names.ts'
+import { collides, topicNameFault } from '../../../src/kafka/protocol/topic-names.ts'
 
 const brokers = (count: number, racks = 0) =>
   Array.from({ length: count }, (_, id) => ({ id, rack: racks === 0 ? undefined : `r${id % racks}` }))
