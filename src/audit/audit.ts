@@ -1,9 +1,11 @@
 /** Counts lines, records, documents and dead letters between two moments, and lists what got lost between them. */
 import type { ElasticClient } from '../elastic/client.ts'
+import { recordId, withoutMarks } from '../elastic/document-ids.ts'
 import type { Host } from '../host/host.ts'
 import type { KafkaClient } from '../kafka/client/client.ts'
-import { deadLetterIds, Documents } from './documents.ts'
-import { originIn, Origins } from './origins.ts'
+import { deadLettersIn } from './dead-letters.ts'
+import { Documents, type Sought } from './documents.ts'
+import { originIn, Origins, type Carrier } from './origins.ts'
 import { recordsBetween } from './records.ts'
 
 interface AuditOptions {
@@ -42,37 +44,56 @@ export async function auditPipeline(options: AuditOptions): Promise<AuditCounts>
     counts.gaps++
     options.onGap(gap)
   }
-  const dead = new Set<string>()
-  for (const file of options.deadLetterFiles) for (const id of await deadLetterIds(host.disk, file)) dead.add(id)
+  const dead = await deadLettersIn(host.disk, options.deadLetterFiles)
   const documents = options.documents && new Documents(options.documents.client, options.documents.index)
   await documents?.refresh()
 
   const origins = new Origins()
-  let batch: { id: string; file?: string; offset?: number }[] = []
+  let batch: Sought[] = []
   const look = async (): Promise<void> => {
-    if (!documents || batch.length === 0) return
-    const { found, doubled } = await documents.find(batch.map(({ id }) => id))
-    for (const { id, file, offset } of batch)
-      if (found.has(id)) counts.documents++
-      else if (dead.has(id)) counts.deadLetters++
-      else tell({ kind: 'noDocument', record: id, file, offset })
-    for (const id of doubled) tell({ kind: 'twoDocuments', record: id })
+    const found = await documents?.find(batch)
+    for (const [at, { id, origin }] of batch.entries()) {
+      const record = withoutMarks(id)
+      const isDead = [id, record].filter((one) => dead.delete(one)).length > 0
+      if (!found) continue
+      if (found[at] > 0) counts.documents++
+      else if (isDead) counts.deadLetters++
+      else tell({ kind: 'noDocument', record, file: origin?.path, offset: origin?.offset })
+      if (found[at] > 1) tell({ kind: 'twoDocuments', record })
+    }
     batch = []
   }
   for await (const records of recordsBetween({ ...options, fromMs, toMs, countMax: recordsMax }))
     for (const { topic, partition, record } of records) {
       counts.records++
-      const id = `${topic}-${partition}-${record.offset}`
-      const origin = originIn(record.value)
-      const earlier = origin && files.length > 0 ? origins.add(id, origin) : undefined
-      if (origin && earlier !== undefined) tell({ kind: 'twoRecords', record: id, earlier, file: origin.path, offset: origin.offset })
-      batch.push({ id, file: origin?.path, offset: origin?.offset })
+      const [id, origin] = [recordId(topic, partition, record), originIn(record.value)]
+      if (origin && files.length > 0) origins.add({ kind: 'record', id }, origin)
+      batch.push({ id, value: record.value, origin })
       if (batch.length >= batchSize) await look()
     }
   await look()
+
+  // A line has arrived if the index has it, even though retention or an administrator has deleted its record since.
+  if (documents && files.length > 0 && fromMs === undefined && toMs === undefined) {
+    for await (const { id, origin } of documents.withoutRecord(recordsMax)) {
+      dead.delete(id)
+      origins.add({ kind: 'document', id }, origin)
+    }
+    for (const [id, origin] of dead) if (origin) origins.add({ kind: 'deadLetter', id }, origin)
+  }
   for (const file of files)
-    counts.lines += await origins.compare(host.disk, file, { fromFirst: fromMs !== undefined, toLast: toMs !== undefined }, (gap) =>
-      tell({ kind: 'noRecord', ...gap }),
+    counts.lines += await origins.compare(
+      host.disk,
+      file,
+      { fromFirst: fromMs !== undefined, toLast: toMs !== undefined },
+      {
+        missing: (gap) => tell({ kind: 'noRecord', ...gap }),
+        found: ({ kind }) => void (kind !== 'record' && counts[kind === 'document' ? 'documents' : 'deadLetters']++),
+      },
     )
+  const nameOf = ({ kind, id }: Carrier): string => (kind === 'record' ? withoutMarks(id) : id)
+  for (const { carrier, earlier, ...line } of origins.doubles())
+    // A dead letter that was read again and became a document is no double.
+    if (carrier.kind !== 'deadLetter') tell({ kind: 'twoRecords', record: nameOf(carrier), earlier: nameOf(earlier), ...line })
   return counts
 }

@@ -2,15 +2,21 @@
 import { isUtf8 } from 'node:buffer'
 import type { Disk } from '../host/host.ts'
 import { crc32 } from '../wire/crc32.ts'
+import { linesOf } from './lines.ts'
 
 /** The origin of an event, as a shipper writes it. */
-interface Origin {
+export interface Origin {
   readonly path: string
   readonly offset: number
   readonly message: string
 }
-interface Shipped {
+/** A record, or a document or dead letter whose record was deleted. */
+export interface Carrier {
+  readonly kind: 'record' | 'document' | 'deadLetter'
   readonly id: string
+}
+interface Shipped extends Carrier {
+  readonly path: string
   /** Offsets of the first and the last line of the message. */
   readonly first: number
   readonly last: number
@@ -23,62 +29,63 @@ interface LineGap {
 }
 
 /** Returns undefined for an event without an origin in a file. */
+export function originOf(event: unknown): Origin | undefined {
+  const { message, log } = (event ?? {}) as { message?: unknown; log?: { offset?: unknown; file?: { path?: unknown } } }
+  const [path, offset] = [log?.file?.path, log?.offset]
+  return typeof path === 'string' && typeof offset === 'number' && typeof message === 'string' ? { path, offset, message } : undefined
+}
 export function originIn(value: Buffer | null): Origin | undefined {
-  if (value === null) return undefined
   try {
-    const { message, log } = JSON.parse(value.toString()) as { message?: unknown; log?: { offset?: unknown; file?: { path?: unknown } } }
-    const [path, offset] = [log?.file?.path, log?.offset]
-    return typeof path === 'string' && typeof offset === 'number' && typeof message === 'string' ? { path, offset, message } : undefined
+    return value === null ? undefined : originOf(JSON.parse(value.toString()))
   } catch {
     return undefined
   }
 }
 
-const chunkSize = 1024 * 1024
-const newline = 10
+/** The name without what rotation adds: `access.log.2.gz` and `access.log-20261231` were `access.log`. */
+const stemOf = (path: string): string => path.replace(/\.gz$/, '').replace(/[.-]\d[\d-]{0,30}$/, '')
 /** The largest number of lines in one event. Further back, a line without a record is missing. */
 const joinedMax = 10_000
+/** Stands for the offset of an empty line, which a shipper leaves out. */
+const emptyLine = -1
 
 export class Origins {
-  /** By path, then by offset. After a rotation, two different lines can have the same path and offset. */
+  /** By the stem of the path, then by offset. After a rotation, two different lines can have the same path and offset. */
   readonly #shipped = new Map<string, Map<number, Shipped[]>>()
 
-  /** Returns the id of an earlier record from the same line, if there is one. */
-  add(id: string, { path, offset, message }: Origin): string | undefined {
+  add({ kind, id }: Carrier, { path, offset, message }: Origin): void {
     const lines = message.split('\n')
-    const shipped: Shipped = {
-      id,
-      first: sumOf(Buffer.from(lines[0])),
-      last: sumOf(Buffer.from(lines[lines.length - 1])),
-      lineCount: lines.length,
-      isSeen: false,
-    }
-    let offsets = this.#shipped.get(path)
-    if (!offsets) this.#shipped.set(path, (offsets = new Map<number, Shipped[]>()))
-    const known = offsets.get(offset)
-    if (!known) offsets.set(offset, [shipped])
-    else {
-      const same = known.find((one) => one.first === shipped.first && one.last === shipped.last && one.lineCount === shipped.lineCount)
-      if (same) return same.id
-      known.push(shipped)
-    }
-    return undefined
+    const [first, last] = [lines[0], lines[lines.length - 1]].map((line) => sumOf(Buffer.from(line)))
+    let offsets = this.#shipped.get(stemOf(path))
+    if (!offsets) this.#shipped.set(stemOf(path), (offsets = new Map<number, Shipped[]>()))
+    if (!offsets.has(offset)) offsets.set(offset, [])
+    offsets.get(offset)!.push({ kind, id, path, first, last, lineCount: lines.length, isSeen: false })
+  }
+  /** After all files were compared: the carriers of a line that has an earlier one. Equal lines of two files are no double. */
+  *doubles(): Generator<{ carrier: Carrier; earlier: Carrier; file: string; offset: number }> {
+    for (const offsets of this.#shipped.values())
+      for (const [offset, all] of offsets)
+        for (const carrier of all.length > 1 ? all : []) {
+          const earlier = all.find(
+            (one) => one.first === carrier.first && one.last === carrier.last && one.lineCount === carrier.lineCount,
+          )!
+          if (earlier !== carrier && !carrier.isSeen) yield { carrier, earlier, file: carrier.path, offset }
+        }
   }
 
   /**
-   * Reads the file and calls `missing` for each line without a record. `fromFirst` skips the lines before the first one that has a record:
-   * they were shipped earlier. `toLast` skips those after the last one: they are shipped later. Returns the number of lines that it
+   * Reads the file, and reports the carrier of each line or that it has none. `fromFirst` skips the lines before the first one that has a
+   * record: they were shipped earlier. `toLast` skips those after the last one: they are shipped later. Returns the number of lines that it
    * checked.
    */
   async compare(
     disk: Disk,
     file: string,
     { fromFirst, toLast }: { fromFirst: boolean; toLast: boolean },
-    missing: (gap: LineGap) => void,
+    { missing, found }: { missing: (gap: LineGap) => void; found: (carrier: Carrier) => void },
   ): Promise<number> {
-    // The file was called `access.log` when the lines of `access.log.1` were shipped.
-    const groups = [...this.#shipped].flatMap(([path, offsets]) =>
-      file === path || file.startsWith(`${path}.`) || file.startsWith(`${path}-`) ? [offsets] : [],
+    const groups = [...this.#shipped].flatMap(([stem, offsets]) =>
+      file === stem || file.startsWith(`${stem}.`) || file.startsWith(`${stem}-`) ? [offsets] : [],
     )
     let count = 0
     let hasBegun = !fromFirst
@@ -86,10 +93,11 @@ export class Origins {
     let waiting: number[] = []
     let covered = 0
     const name = (offsets: readonly number[]): void => {
-      for (const offset of offsets) missing({ file, offset })
+      for (const offset of offsets) if (offset !== emptyLine) missing({ file, offset })
       count += offsets.length
     }
-    for await (const { offset, sum } of linesOf(disk, file)) {
+    for await (const { offset, line } of linesOf(disk, file)) {
+      const sum = sumOf(valid(line))
       if (covered > 0) {
         covered--
         count++
@@ -99,11 +107,12 @@ export class Origins {
         .flatMap((offsets) => offsets.get(offset) ?? [])
         .find((one) => !one.isSeen && (one.last === sum || one.first === sum))
       if (!shipped) {
-        if (hasBegun) waiting.push(offset)
+        if (hasBegun) waiting.push(line.length === 0 ? emptyLine : offset)
         if (waiting.length > joinedMax) name(waiting.splice(0, joinedMax / 2))
         continue
       }
       shipped.isSeen = true
+      found(shipped)
       const others = shipped.lineCount - 1
       if (others > 0 && shipped.last === sum && waiting.length >= others) {
         waiting = waiting.slice(0, -others)
@@ -119,32 +128,6 @@ export class Origins {
   }
 }
 
-/** Calls back for each complete line, with its offset and the checksum of its text. */
-async function* linesOf(disk: Disk, path: string): AsyncGenerator<{ offset: number; sum: number }> {
-  const file = await disk.open(path, 'read')
-  try {
-    let offset = 0
-    /** The checksum of the line so far, and its last byte if that is a carriage return. */
-    let rest: Buffer[] = []
-    for (let at = 0; ;) {
-      const buffer = Buffer.allocUnsafe(chunkSize)
-      const chunk = buffer.subarray(0, await file.read(buffer, at))
-      if (chunk.length === 0) return
-      let from = 0
-      for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, from)) {
-        const line = rest.length === 0 ? chunk.subarray(from, end) : Buffer.concat([...rest, chunk.subarray(from, end)])
-        rest = []
-        yield { offset, sum: sumOf(valid(line.at(-1) === 13 ? line.subarray(0, -1) : line)) }
-        from = end + 1
-        offset = at + from
-      }
-      if (from < chunk.length) rest.push(chunk.subarray(from))
-      at += chunk.length
-    }
-  } finally {
-    await file.close()
-  }
-}
 /** A shipper replaces bytes that are not UTF-8. */
 const valid = (line: Buffer): Buffer => (isUtf8(line) ? line : Buffer.from(line.toString()))
 const sumOf = (bytes: Uint8Array): number => crc32(bytes) | 0

@@ -1,13 +1,19 @@
-/** Sends documents to Elasticsearch or OpenSearch in bulk. Sends those again that the server could not accept at the moment. */
+/** Sends requests to one cluster of Elasticsearch or OpenSearch. Sends documents again until it accepts them or refuses them for good. */
 import { gzipSync } from 'node:zlib'
 import type { Host } from '../host/host.ts'
 import type { HttpClient, HttpResponse, TlsOptions } from '../host/http.ts'
+import { Retries, troubleLog, type Backoff } from '../host/retries.ts'
+import { bulkBody, needsHalves, outcomesOf, type BulkAction, type BulkRules, type Refusal } from './bulk.ts'
+import { OneCluster } from './one-cluster.ts'
+import { described, ElasticError, isPassing, objectIn } from './responses.ts'
 
-export interface ElasticOptions {
-  readonly host: Pick<Host, 'timers' | 'logger'>
+export interface ElasticOptions extends BulkRules {
+  readonly host: Pick<Host, 'clock' | 'disk' | 'timers' | 'logger'>
   readonly http: HttpClient
-  /** `http://host:port`. They are tried in order. */
+  /** `http://host:port`. One is used until it fails, and then the next. */
   readonly urls: readonly string[]
+  /** Keeps which cluster the addresses stand for. */
+  readonly dataDir?: string
   readonly authorization?: string
   readonly timeoutMs?: number
   /** Sent with each request. */
@@ -17,155 +23,118 @@ export interface ElasticOptions {
   readonly compresses?: boolean
   /** `/_bulk`, with parameters if needed. */
   readonly bulkPath?: string
+  readonly backoff?: Backoff
 }
-export interface BulkAction {
-  readonly action: 'index' | 'create' | 'update' | 'delete'
-  readonly index: string
-  readonly id?: string
-  readonly routing?: string
-  readonly pipeline?: string
-  readonly version?: string
-  readonly versionType?: string
-  readonly retryOnConflict?: number
-  /** JSON: the document, or the body of an update. Empty for a deletion. */
-  readonly source: string
-}
-interface Refusal {
-  readonly action: BulkAction
-  readonly status: number
-  readonly reason: string
+interface Request {
+  readonly method: string
+  readonly path: string
+  readonly body?: string | undefined
 }
 
 /** Limit for one request. The server's own limit is 100 MB. */
 const bulkBytesMax = 20 * 1024 * 1024
-const retryMsMin = 100
-const retryMsMax = 30_000
-
-class ElasticError extends Error {}
 
 export class ElasticClient {
   readonly #options: ElasticOptions
-  #turn = 0
-  #isClosed = false
+  readonly #retries: Retries
+  readonly #cluster: OneCluster | undefined
+  /** The place of the address that has worked last. */
+  #current = 0
 
   constructor(options: ElasticOptions) {
+    const { host, urls, dataDir, backoff } = options
+    const onTrouble = troubleLog(host, 'no search server accepts the documents; trying again', { servers: urls.join(',') })
+    const askAbout = (url: string): Promise<HttpResponse> => this.#sendTo(url, { method: 'GET', path: '/' })
     this.#options = options
+    this.#retries = new Retries(host.timers, onTrouble, backoff)
+    this.#cluster = new Set(urls).size > 1 ? new OneCluster({ host, urls, dataDir, askAbout }) : undefined
   }
   /** Stops sending again. Running calls reject. */
   close(): void {
-    this.#isClosed = true
+    this.#retries.close()
   }
 
-  /** Resolves when the server has responded for each document. Waits as long as no server can be reached. */
+  /** Returns the actions that the server refuses for good. Waits as long as it has not decided about the others. */
   async bulk(actions: readonly BulkAction[]): Promise<Refusal[]> {
     const refused: Refusal[] = []
     for (let from = 0; from < actions.length;) {
       let size = 0
       let to = from
       while (to < actions.length && (to === from || size + actions[to].source.length <= bulkBytesMax)) size += actions[to++].source.length
-      refused.push(...(await this.#send(actions.slice(from, to))))
+      await this.#bulk(actions.slice(from, to), refused)
       from = to
     }
     return refused
   }
-  async #send(all: readonly BulkAction[]): Promise<Refusal[]> {
-    const refused: Refusal[] = []
-    let left = all
-    for (let waitMs = retryMsMin; left.length > 0; waitMs = Math.min(waitMs * 2, retryMsMax)) {
-      const response = await this.#attempt('POST', this.#options.bulkPath ?? '/_bulk', left.map(linesOf).join(''))
-      if (response instanceof Error || isBusy(response.status)) {
-        this.#complain(response, waitMs)
-      } else if (response.status === 413 && left.length > 1) {
-        const half = Math.ceil(left.length / 2)
-        return [...refused, ...(await this.#send(left.slice(0, half))), ...(await this.#send(left.slice(half)))]
-      } else if (response.status !== 200) {
-        const reason = reasonIn(response)
-        // Wrong credentials, a proxy's response or a missing privilege are no fault of the documents, so they are sent again later.
-        if (response.status === 401 || response.status === 403 || response.status === 404) this.#complain(response, waitMs)
-        else return [...refused, ...left.map((action) => ({ action, status: response.status, reason }))]
-      } else {
-        const { busy, wrong } = outcomes(left, response)
-        refused.push(...wrong)
-        if (busy.length < left.length) waitMs = retryMsMin
-        left = busy
-        if (left.length === 0) return refused
-      }
-      if (this.#isClosed) throw new ElasticError(`stopped before the search server accepted ${left.length} documents`)
-      await this.#options.host.timers.sleep(waitMs)
-    }
-    return refused
-  }
-  #complain(response: HttpResponse | Error, waitMs: number): void {
-    const because = response instanceof Error ? response.message : `status ${response.status}: ${reasonIn(response)}`
-    this.#options.host.logger.warn('no search server accepts the documents; trying again', {
-      because,
-      servers: this.#options.urls.join(','),
-      waitMs,
+  async #bulk(actions: readonly BulkAction[], refused: Refusal[]): Promise<void> {
+    const path = this.#options.bulkPath ?? '/_bulk'
+    let left = actions
+    const tooMuch = await this.#retries.until(async (progressed) => {
+      const outcomes = await this.#onAnyServer({ method: 'POST', path, body: bulkBody(left) }, (response) =>
+        needsHalves(response) ? response : outcomesOf(left, response, this.#options),
+      )
+      if ('status' in outcomes) return outcomes
+      const { again } = outcomes
+      for (const refusal of outcomes.refused) refused.push(refusal)
+      if (again.length === 0) return undefined
+      if (again.length < left.length) progressed()
+      left = again.map(({ action }) => action)
+      throw new ElasticError(`${again.length} documents for ${again[0].action.index} wait: ${again[0].reason}`)
     })
+    if (!tooMuch) return
+    if (left.length === 1)
+      return void refused.push({ action: left[0], status: tooMuch.status, type: undefined, reason: described(tooMuch) })
+    const half = Math.ceil(left.length / 2)
+    await this.#bulk(left.slice(0, half), refused)
+    await this.#bulk(left.slice(half), refused)
   }
 
   /** Sends any other request. Rejects when no server responds. */
-  async ask(method: string, path: string, body?: string): Promise<HttpResponse> {
-    const response = await this.#attempt(method, path, body)
-    if (response instanceof Error) throw response
-    return response
+  ask(method: string, path: string, body?: string): Promise<HttpResponse> {
+    return this.#onAnyServer({ method, path, body }, (response) => response)
   }
-  async #attempt(method: string, path: string, body: string | undefined): Promise<HttpResponse | Error> {
-    const { urls, http, authorization, timeoutMs = 60_000, headers: own, tls, compresses = false } = this.#options
-    const sent = body !== undefined && compresses ? gzipSync(body, { level: 1 }) : body
-    let failure: Error = new ElasticError('no search server is configured')
-    for (let tries = 0; tries < urls.length; tries++) {
-      const url = urls[this.#turn % urls.length]
-      const headers = {
-        ...(body !== undefined && { 'content-type': path.includes('_bulk') ? 'application/x-ndjson' : 'application/json' }),
-        ...(sent !== undefined && compresses && { 'content-encoding': 'gzip' }),
-        ...(authorization !== undefined && { authorization }),
-        ...own,
-      }
+  /** Repeats a request until the search server itself has answered it. The answer may be a refusal. */
+  insist(method: string, path: string, body?: string): Promise<HttpResponse> {
+    return this.#retries.until(() =>
+      this.#onAnyServer({ method, path, body }, (response) => {
+        const isOfProxy = response.status < 400 && response.body.length > 0 && !objectIn(response)
+        if (isPassing(response.status) || isOfProxy) throw new ElasticError(described(response))
+        return response
+      }),
+    )
+  }
+
+  /** Tries each address once. `read` throws for a response that another server may do better. */
+  async #onAnyServer<T>(request: Request, read: (response: HttpResponse) => T): Promise<T> {
+    const { urls } = this.#options
+    const failures: Error[] = []
+    for (const first = this.#current; failures.length < urls.length;) {
+      const at = (first + failures.length) % urls.length
       try {
-        return await http.ask({ method, url: url + path, headers, body: sent, timeoutMs, tls })
+        await this.#cluster?.admit(urls[at])
+        const result = read(await this.#sendTo(urls[at], request))
+        this.#current = at
+        return result
       } catch (error) {
-        failure = new ElasticError(`${url} cannot be reached: ${(error as Error).message || (error as NodeJS.ErrnoException).code}`, {
-          cause: error,
-        })
-        this.#turn++
+        this.#cluster?.doubt(urls[at])
+        failures.push(error as Error)
       }
     }
-    return failure
+    throw new ElasticError(failures.map(({ message }) => message).join('; ') || 'no search server is configured', { cause: failures[0] })
   }
-}
-
-const isBusy = (status: number): boolean => status === 429 || status === 502 || status === 503 || status === 504
-
-function linesOf({ action, index, id, routing, pipeline, version, versionType, retryOnConflict, source }: BulkAction): string {
-  const about = { _index: index, _id: id, routing, pipeline, version, version_type: versionType, retry_on_conflict: retryOnConflict }
-  const head = JSON.stringify({ [action]: about })
-  return action === 'delete' ? `${head}\n` : `${head}\n${source}\n`
-}
-function outcomes(sent: readonly BulkAction[], response: HttpResponse): { busy: BulkAction[]; wrong: Refusal[] } {
-  const { errors, items } = JSON.parse(response.body.toString()) as {
-    errors: boolean
-    items: Record<string, { status: number; error?: { type?: string; reason?: string } | string }>[]
-  }
-  const busy: BulkAction[] = []
-  const wrong: Refusal[] = []
-  if (errors)
-    for (const [index, item] of items.entries()) {
-      const [{ status, error }] = Object.values(item)
-      if (status < 300) continue
-      if (isBusy(status)) busy.push(sent[index])
-      // The document exists: an earlier attempt created it, or the index has a later version.
-      else if (status !== 409 || sent[index].action === 'update')
-        wrong.push({ action: sent[index], status, reason: typeof error === 'string' ? error : `${error?.type}: ${error?.reason}` })
+  async #sendTo(url: string, { method, path, body }: Request): Promise<HttpResponse> {
+    const { http, authorization, timeoutMs = 60_000, headers: own, tls, compresses = false } = this.#options
+    const headers = {
+      ...(body !== undefined && { 'content-type': path.includes('_bulk') ? 'application/x-ndjson' : 'application/json' }),
+      ...(body !== undefined && compresses && { 'content-encoding': 'gzip' }),
+      ...(authorization !== undefined && { authorization }),
+      ...own,
     }
-  return { busy, wrong }
-}
-function reasonIn({ body }: HttpResponse): string {
-  const text = body.toString('utf8', 0, 2_000)
-  try {
-    const { error } = JSON.parse(text) as { error?: { reason?: string } | string }
-    return typeof error === 'string' ? error : (error?.reason ?? text)
-  } catch {
-    return text.slice(0, 300)
+    try {
+      const sent = body !== undefined && compresses ? gzipSync(body, { level: 1 }) : body
+      return await http.ask({ method, url: url + path, headers, body: sent, timeoutMs, tls })
+    } catch (cause) {
+      throw new ElasticError(`${url} cannot be reached: ${(cause as Error).message || (cause as NodeJS.ErrnoException).code}`, { cause })
+    }
   }
 }

@@ -2,6 +2,7 @@
 import { promisify } from 'node:util'
 import { deflate } from 'node:zlib'
 import type { Connection, Host, TlsOptions } from '../host/host.ts'
+import { Retries, StoppedError } from '../host/retries.ts'
 import { compressedHeader, eventFrames, FrameReader, LumberjackError, windowFrame } from './frames.ts'
 
 interface SenderOptions {
@@ -14,7 +15,7 @@ interface SenderOptions {
   /** After this time without a response, the events are sent again on another connection. */
   readonly timeoutMs: number
   readonly backoffMs: { readonly first: number; readonly most: number }
-  readonly onTrouble: (error: Error, server: string) => void
+  readonly onTrouble: (error: Error) => void
 }
 interface Window {
   readonly events: readonly Uint8Array[]
@@ -30,6 +31,7 @@ const compress = promisify(deflate)
 export class LumberjackSender {
   readonly #options: SenderOptions
   readonly #windows: Window[] = []
+  readonly #retries: Retries
   readonly #running: Promise<void>
   #turn = 0
   #isClosed = false
@@ -37,6 +39,7 @@ export class LumberjackSender {
 
   constructor(options: SenderOptions) {
     this.#options = options
+    this.#retries = new Retries(options.host.timers, options.onTrouble, { firstMs: options.backoffMs.first, maxMs: options.backoffMs.most })
     this.#running = this.#run()
   }
   /** Resolves when a server has acknowledged all events, even if none can be reached for a while. */
@@ -50,6 +53,7 @@ export class LumberjackSender {
   /** Events without an acknowledgement stay unacknowledged. */
   async close(): Promise<void> {
     this.#isClosed = true
+    this.#retries.close()
     this.#wake()
     await this.#running
   }
@@ -66,21 +70,22 @@ export class LumberjackSender {
   }
 
   async #run(): Promise<void> {
-    const { host, servers, tls, timeoutMs, backoffMs, onTrouble } = this.#options
-    let pauseMs = backoffMs.first
-    while (!this.#isClosed) {
-      if (this.#windows.length === 0) {
-        await this.#change()
-        continue
-      }
-      const server = servers[this.#turn++ % servers.length]
-      try {
-        await this.#use(await host.network.connect({ ...server, timeoutMs, tls }), () => (pauseMs = backoffMs.first))
-      } catch (error) {
-        onTrouble(error as Error, `${server.host}:${server.port}`)
-        await this.#change(pauseMs)
-        pauseMs = Math.min(2 * pauseMs, backoffMs.most)
-      }
+    while (!this.#isClosed)
+      if (this.#windows.length === 0) await this.#change()
+      else
+        await this.#retries
+          .until((progressed) => this.#useNext(progressed))
+          .catch((error: unknown) => {
+            if (!(error instanceof StoppedError)) throw error
+          })
+  }
+  async #useNext(onProgress: () => void): Promise<void> {
+    const { host, servers, tls, timeoutMs } = this.#options
+    const server = servers[this.#turn++ % servers.length]
+    try {
+      await this.#use(await host.network.connect({ ...server, timeoutMs, tls }), onProgress)
+    } catch (cause) {
+      throw new LumberjackError(`${server.host}:${server.port}: ${(cause as Error).message}`, { cause })
     }
   }
   /** Sends on this connection until it ends. Throws if the server has not acknowledged everything that was sent. */

@@ -1,5 +1,4 @@
 /** Settings that Kafka's input and output share. */
-import { Seldom } from '../host/seldom.ts'
 import { securityFrom } from '../kafka/client/client-settings.ts'
 import { LoginSettingError } from '../kafka/client/login-setting-error.ts'
 import { readLoginFile } from '../kafka/client/login-settings.ts'
@@ -26,15 +25,6 @@ export const unusedClientSettings = [
   'ecs_compatibility',
   'threads',
 ] as const
-
-/** Logs a repeated problem with Kafka from time to time. */
-export function kafkaTrouble({ host, logger }: PluginIo, event: string, servers: string): (error: Error) => void {
-  const seldom = new Seldom(host.clock, 10_000)
-  return (error) => {
-    const facts = seldom.due(event)
-    if (facts) logger.warn(event, { because: error.message, servers, ...facts })
-  }
-}
 
 /** Logstash's names of settings of Apache's clients. */
 const securityKeys = {

@@ -130,11 +130,12 @@ function pipelineStats(state: PipelineState): Json {
   })
   return {
     events: eventsOf(state),
+    dropped_events: running.losses.dropped,
     plugins: {
-      inputs: inputs.map(({ id, name, out }) => ({ id, name, events: { out } })),
+      inputs: inputs.map(({ id, name, out, dropped }) => ({ id, name, events: { out }, dropped_events: dropped })),
       codecs: [],
       filters: filters.map(processed),
-      outputs: outputs.map(processed),
+      outputs: outputs.map((counts) => ({ ...processed(counts), dropped_events: counts.dropped, dead_letters: counts.deadLetters })),
     },
     reloads: reloadOf(state),
     queue: queue

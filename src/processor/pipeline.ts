@@ -8,7 +8,7 @@ import type { Pipeline, PluginNode, Statement } from './language/ast.ts'
 import { PipelineConfigError } from './language/config-error.ts'
 import { outputs } from './outputs/table.ts'
 import type { Deliver } from './deliver.ts'
-import type { Input, Output, PluginIo } from './plugin-io.ts'
+import type { CountingIo, Input, Output, PluginIo } from './plugin-io.ts'
 import type { PersistedQueue } from './queue/persisted-queue.ts'
 import { Section, type PluginCounts } from './section.ts'
 import { Settings } from './settings.ts'
@@ -40,6 +40,8 @@ export class RunningPipeline {
   readonly #io: PluginIo
   readonly #inputs: { readonly input: Input; readonly counts: PluginCounts }[] = []
   readonly #sinks: Sink[] = []
+  /** Outputs to other pipelines come last: they must know whether another output uses the id of an event. */
+  readonly #writeOrder: readonly Sink[]
   readonly #filters: Section
   readonly #routes: Section
   readonly #batches: Batches
@@ -54,11 +56,34 @@ export class RunningPipeline {
     this.#filters = new Section(filter, this.#io, (node, index) => filterOf(node, this.#io, index))
     this.#routes = new Section(output, this.#io, (node, index) => this.#output(node, index))
     for (const [index, sink] of this.#sinks.entries()) Object.assign(sink, { counts: this.#routes.plugins[index] })
+    this.#writeOrder = this.#sinks.toSorted(
+      (one, other) => Number(one.counts.name === 'pipeline') - Number(other.counts.name === 'pipeline'),
+    )
     for (const [index, statement] of input.entries()) this.#input(statement, index)
     this.#batches = new Batches({ workers, batchSize, process: (events) => this.#process(events) })
   }
   get plugins(): { inputs: readonly PluginCounts[]; filters: readonly PluginCounts[]; outputs: readonly PluginCounts[] } {
     return { inputs: this.#inputs.map(({ counts }) => counts), filters: this.#filters.plugins, outputs: this.#routes.plugins }
+  }
+
+  /** The events that no output has stored, although the configuration wants them. */
+  get losses(): { dropped: number; deadLetters: number } {
+    const losses = { dropped: this.#filters.dropped + this.#routes.dropped, deadLetters: 0 }
+    for (const { dropped, deadLetters } of Object.values(this.plugins).flat()) {
+      losses.dropped += dropped
+      losses.deadLetters += deadLetters
+    }
+    return losses
+  }
+  #ioOf({ plugin }: Settings, counts: () => PluginCounts): CountingIo {
+    return {
+      ...this.#io,
+      dropped: (count) => void (counts().dropped += count),
+      refused: async (refused) => {
+        if (refused.length === 0) return
+        counts()[(await this.#io.deadLetters.put(plugin, refused)) ? 'deadLetters' : 'dropped'] += refused.length
+      },
+    }
   }
 
   #input(statement: Statement, index: number): void {
@@ -71,8 +96,9 @@ export class RunningPipeline {
     const tags = settings.list('tags')
     const decoration = decorationOf(settings, this.#io)
     const decorate = decoration && withinInput(decoration, this.#io.logger)
-    const counts: PluginCounts = { id, name: statement.name, in: 0, out: 0, durationMs: 0 }
-    const input = factory(settings, this.#io, (fields: Fields): Event => {
+    const counts: PluginCounts = { id, name: statement.name, in: 0, out: 0, dropped: 0, deadLetters: 0, durationMs: 0 }
+    const io = this.#ioOf(settings, () => counts)
+    const input = factory(settings, io, (fields: Fields): Event => {
       const event = new Event(this.#io.references, fields, this.#io.nowMs())
       if (type !== undefined && !event.has('type')) event.set('type', type)
       decorate?.(event)
@@ -88,7 +114,12 @@ export class RunningPipeline {
     const factory = pluginIn(outputs, 'output', node)
     const id = idOf(settings, node, index)
     settings.accept('enable_metric', 'workers')
-    const output = settings.placed(() => factory(settings, this.#io))
+    const output = settings.placed(() =>
+      factory(
+        settings,
+        this.#ioOf(settings, () => sink.counts),
+      ),
+    )
     settings.finish()
     const sink: Sink = { output, counts: undefined as unknown as PluginCounts, taken: [] }
     this.#sinks.push(sink)
@@ -115,6 +146,9 @@ export class RunningPipeline {
       )
       this.#filters.close()
       for (const { output } of this.#sinks) await output.close()
+      const { losses } = this
+      if (losses.dropped + losses.deadLetters > 0)
+        this.#io.logger.warn('some events did not reach their output; earlier log lines say why', { ...this.stats, ...losses })
     }
   }
   stop(): void {
@@ -153,7 +187,7 @@ export class RunningPipeline {
     this.stats.filtered += done.length
     for (let index = done.length - 1; index >= 0; index--) this.#routes.add(done[index])
     this.#routes.finish(this.#io.watchdog, () => {})
-    await Promise.all(this.#sinks.map((sink) => this.#write(sink)))
+    await Promise.all(this.#writeOrder.map((sink) => this.#write(sink)))
   }
   async #write(sink: Sink): Promise<void> {
     const { taken, counts, output } = sink

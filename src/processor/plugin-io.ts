@@ -1,13 +1,14 @@
 /** The interfaces of inputs and outputs, and the services that they receive. */
 import type { Datagrams, Host, Watchdog } from '../host/host.ts'
 import type { HttpClient, HttpListener } from '../host/http.ts'
-import type { DeadLetters } from './dead-letters.ts'
+import type { DeadLetters, Refused } from './dead-letters.ts'
 import type { Deliver } from './deliver.ts'
 import type { Event, Fields } from './event/event.ts'
 import type { PipelineContext } from './filter.ts'
 import type { PipelineAddresses } from './pipeline-addresses.ts'
 import type { Settings } from './settings.ts'
 
+/** The services of the program. */
 export interface PluginIo extends PipelineContext {
   readonly host: Host
   readonly http: HttpClient
@@ -26,6 +27,13 @@ export interface PluginIo extends PipelineContext {
   /** Runs synchronous work. Returns false if it took longer than `limitMs` and was stopped. */
   readonly watchdog: Watchdog
 }
+/** The services of a plugin in a running pipeline. Every event that it does not pass on goes through one of these. */
+export interface CountingIo extends PluginIo {
+  /** Stores events that the destination refuses for good among the dead letters. Resolves when they are on disk. */
+  readonly refused: (refused: readonly Refused[]) => Promise<void>
+  /** Counts events that are lost. The caller names them in the log. */
+  readonly dropped: (count: number) => void
+}
 type MakeEvent = (fields: Fields) => Event
 export interface Input {
   /** Resolves when the input has no more events, or after `stop`. */
@@ -41,5 +49,5 @@ export interface Output {
   /** Ends repeated attempts: `write` rejects. */
   giveUp?(): void
 }
-export type InputFactory = (settings: Settings, io: PluginIo, make: MakeEvent) => Input
-export type OutputFactory = (settings: Settings, io: PluginIo) => Output
+export type InputFactory = (settings: Settings, io: CountingIo, make: MakeEvent) => Input
+export type OutputFactory = (settings: Settings, io: CountingIo) => Output

@@ -17,6 +17,9 @@ export interface PluginCounts {
   readonly name: string
   in: number
   out: number
+  /** Lost, although the configuration wants them. */
+  dropped: number
+  deadLetters: number
   durationMs: number
 }
 interface PluginStep {
@@ -36,6 +39,8 @@ const secondTryMs = 1_000
 
 export class Section {
   readonly plugins: PluginCounts[] = []
+  /** The number of events that a condition could not compare. */
+  dropped = 0
   /** The shortest time limit of a step. Undefined if no step can exceed any. */
   readonly #limitMs: number | undefined
   readonly #steps: Step[] = []
@@ -59,7 +64,7 @@ export class Section {
     const add = (statement: Statement): void => {
       if (statement.kind === 'branch') return this.#branch(statement, add, limits)
       const { filter, id } = plugin(statement, this.plugins.length)
-      const counts: PluginCounts = { id, name: statement.name, in: 0, out: 0, durationMs: 0 }
+      const counts: PluginCounts = { id, name: statement.name, in: 0, out: 0, dropped: 0, deadLetters: 0, durationMs: 0 }
       this.plugins.push(counts)
       this.#steps.push({ kind: 'plugin', filter, counts })
       if (filter.limitMs !== undefined) limits.push(filter.limitMs)
@@ -159,8 +164,11 @@ export class Section {
         'dropping an event, because a condition cannot compare its fields; test the field first: if [field] and …',
         {
           because: error.message,
+          ...(event.id !== undefined && { id: event.id }),
+          message: String(event.get('message')).slice(0, 200),
         },
       )
+      this.dropped++
       event.isCancelled = true
     }
     return targets[tests.length]

@@ -47,7 +47,7 @@ export class Index {
   readonly tools: IndexTools
   isClosed = false
   /** Counters since the start, for `_stats`. */
-  readonly counts = { indexed: 0, deleted: 0, gets: 0, found: 0, searches: 0, cacheable: 0 }
+  readonly counts = { indexed: 0, failed: 0, deleted: 0, gets: 0, found: 0, searches: 0, cacheable: 0 }
   /** The content of `index.json`. */
   savedText = ''
   savedGeneration = -1

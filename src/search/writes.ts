@@ -102,7 +102,18 @@ function checkRouting(index: Index, id: string, routing: string | undefined): vo
 }
 const idBytesMax = 512
 
-export function indexDocument(
+/** Counts the document as indexed or as failed. */
+export const indexDocument: typeof store = (node, index, id, source, isCreate, options) => {
+  try {
+    const written = store(node, index, id, source, isCreate, options)
+    index.counts.indexed++
+    return written
+  } catch (error) {
+    index.counts.failed++
+    throw error
+  }
+}
+function store(
   node: SearchNode,
   index: Index,
   id: string | undefined,
@@ -116,10 +127,8 @@ export function indexDocument(
   const own = id ?? node.newId()
   checkRouting(index, own, options.routing)
   const scanned = index.documents.scan(source)
-  if (scanned && (index.dataStream === undefined || (isCreate && hasOneTime(scanned)))) {
-    index.counts.indexed++
+  if (scanned && (index.dataStream === undefined || (isCreate && hasOneTime(scanned))))
     return index.documents.index(own, source, () => scanned, isCreate, options)
-  }
   const text = textOfBytes(source)
   checkJsonSize(text)
   let json: unknown
@@ -127,7 +136,7 @@ export function indexDocument(
     json = JSON.parse(text)
   } catch (cause) {
     const plain = withoutComments(text)
-    if (plain !== text) return indexDocument(node, index, id, bytesOfText(plain), isCreate, options)
+    if (plain !== text) return store(node, index, id, bytesOfText(plain), isCreate, options)
     throw failedToParse(jsonError(text, cause as Error))
   }
   if (index.dataStream !== undefined) {
@@ -137,7 +146,6 @@ export function indexDocument(
     if (!isCreate && options.ifSeqNo === undefined)
       throw illegalArgument('only write ops with an op_type of create are allowed in data streams')
   }
-  index.counts.indexed++
   return index.documents.index(own, source, (parser) => parser.parse(own, text, json), isCreate, options)
 }
 const hasOneTime = ({ fields }: ParsedDocument): boolean => fields.filter(({ path }) => path === '@timestamp').length === 1

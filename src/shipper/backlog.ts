@@ -1,4 +1,5 @@
 /** Limits the memory of the events that outputs have not accepted yet. */
+import type { Counts } from './counts.ts'
 import type { ShippedEvent } from './event.ts'
 import type { Output, Span } from './outputs/output.ts'
 
@@ -7,13 +8,16 @@ const bytesMax = 4 * 1024 * 1024
 
 export class Backlog {
   readonly #outputs: readonly Output[]
+  readonly #counts: Counts
   readonly #underWay = new Set<Promise<void>>()
   #bytes = 0
+  #isStopping = false
   #failure: { error: unknown } | undefined
   #wake: () => void = () => {}
 
-  constructor(outputs: readonly Output[]) {
+  constructor(outputs: readonly Output[], counts: Counts) {
     this.#outputs = outputs
+    this.#counts = counts
   }
   /**
    * `taken` runs when every output has accepted the events. Resolves when there is room for more. Rejects when an output cannot continue.
@@ -21,6 +25,7 @@ export class Backlog {
   async ship(events: readonly ShippedEvent[], span: Span, taken: () => Promise<void>): Promise<void> {
     const size = Math.max(0, span.to - span.from)
     this.#bytes += size
+    this.#counts.received += events.length
     const delivery = this.#deliver(events, span, taken)
       .catch((error: unknown) => {
         this.#failure ??= { error }
@@ -31,13 +36,19 @@ export class Backlog {
         this.#wake()
       })
     this.#underWay.add(delivery)
-    while (this.#bytes > bytesMax && !this.#failure) await new Promise<void>((done) => (this.#wake = done))
+    while (this.#bytes > bytesMax && !this.#failure && !this.#isStopping) await new Promise<void>((done) => (this.#wake = done))
     if (this.#failure) throw this.#failure.error
   }
   async #deliver(events: readonly ShippedEvent[], span: Span, taken: () => Promise<void>): Promise<void> {
     if (events.length > 0) await Promise.all(this.#outputs.map((output) => output.write(events, span)))
+    this.#counts.settle(events)
     await taken()
     for (const output of this.#outputs) output.settled?.(span)
+  }
+  /** `ship` stops waiting for room, because an output that is down would never make any. */
+  stop(): void {
+    this.#isStopping = true
+    this.#wake()
   }
   /** Resolves when every output has accepted all events. Rejects when an output cannot continue. */
   async drained(): Promise<void> {

@@ -2,12 +2,14 @@
  * Applies to every event, in Filebeat's order: tags and fields, the processors of its input, the fields about the shipper, the general
  * processors.
  */
+import type { Counts } from './counts.ts'
 import { addWords, copyOf, LineTemplate, mergeInto, removeNulls, type Fields, type ShippedEvent } from './event.ts'
 import { processorsOf } from './processors/table.ts'
 import type { Processor, ProcessorContext } from './processors/processor.ts'
 import type { Section } from './settings.ts'
 
 export interface GeneralShape {
+  readonly counts: Counts
   readonly tags: readonly string[]
   readonly fields: Fields
   /** `host`, `agent` and `ecs`. They never replace fields of the event. */
@@ -43,6 +45,11 @@ export class Shaping {
   }
   /** Returns false if a processor drops the event. */
   shape(event: ShippedEvent): boolean {
+    if (this.#shape(event)) return true
+    this.#general.counts.filter()
+    return false
+  }
+  #shape(event: ShippedEvent): boolean {
     if (!this.#keepsNull) removeNulls(event.fields)
     this.#decorate(event.fields)
     if (this.#processors?.(event) === 'dropped') return false

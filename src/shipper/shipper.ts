@@ -1,8 +1,9 @@
 /** Ships lines of files to outputs, at least once: a position is saved only when every output has accepted everything before it. */
 import { join } from 'node:path'
-import type { Host, Lock } from '../host/host.ts'
+import type { Host, Lock, Timer } from '../host/host.ts'
 import { meanwhile } from '../tailing/meanwhile.ts'
 import { Backlog } from './backlog.ts'
+import { Counts, type EventCounts } from './counts.ts'
 import { mergeInto, type Fields } from './event.ts'
 import { FileInput } from './inputs/file-input.ts'
 import type { Activity, Input, InputContext, Ship } from './inputs/input.ts'
@@ -15,14 +16,21 @@ import { processorsOf } from './processors/table.ts'
 import { Registry } from './registry.ts'
 import { Section, ShipperConfigError, type SettingTree } from './settings.ts'
 
-interface ShipperOptions extends OutputContext, Omit<ProcessorContext, 'warn'> {
+interface ShipperOptions extends Omit<OutputContext, 'counts'>, Omit<ProcessorContext, 'warn'> {
   readonly host: Host
   readonly settings: SettingTree
   readonly stdin: AsyncIterable<Uint8Array>
   /** The folder that relative paths begin at. */
   readonly workingDir: string
-  /** `agent` of every event. */
-  readonly agent: Fields
+}
+interface Parts {
+  readonly host: Host
+  readonly data: { readonly lock: Lock; readonly registry: Registry } | undefined
+  readonly inputs: readonly Input[]
+  readonly outputs: ReadonlyMap<string, Output>
+  readonly counts: Counts
+  /** The interval of the log line with the counts. Undefined for none. */
+  readonly countsMs: number | undefined
 }
 const saveEveryMs = 1_000
 const idleMs = 50
@@ -36,39 +44,50 @@ const fileTypes = ['filestream', 'log', 'container', 'docker']
 export class Shipper {
   readonly outputs: ReadonlyMap<string, Output>
   readonly #host: Host
-  readonly #data: { readonly lock: Lock; readonly registry: Registry } | undefined
+  readonly #data: Parts['data']
   readonly #inputs: readonly Input[]
+  readonly #counts: Counts
+  readonly #countsMs: number | undefined
+  readonly #backlog: Backlog
   #isStopped = false
   #onStop: () => void = () => {}
 
-  private constructor(
-    host: Host,
-    data: { lock: Lock; registry: Registry } | undefined,
-    inputs: readonly Input[],
-    outputs: ReadonlyMap<string, Output>,
-  ) {
+  private constructor({ host, data, inputs, outputs, counts, countsMs }: Parts) {
     this.#host = host
     this.#data = data
     this.#inputs = inputs
     this.outputs = outputs
+    this.#counts = counts
+    this.#countsMs = countsMs
+    this.#backlog = new Backlog([...outputs.values()], counts)
+  }
+  /** Since the start. */
+  get counts(): EventCounts & { waiting: number; lostBytes: number } {
+    return { ...this.#counts.facts, lostBytes: this.#inputs.reduce((sum, { lostSize = 0 }) => sum + lostSize, 0) }
+  }
+  get hasDropped(): boolean {
+    return this.counts.dropped + this.counts.lostBytes > 0
   }
   /**
    * Checks all settings, and rejects with a `ShipperConfigError` that names a wrong one. With `isTrial` it does not touch the data folder,
    * which another shipper may be using.
    */
-  static async open(options: ShipperOptions, { isTrial = false } = {}): Promise<Shipper> {
-    const { host, settings, dataDir } = options
+  static async open(given: ShipperOptions, { isTrial = false } = {}): Promise<Shipper> {
+    const { host, settings, dataDir } = given
+    const options = { ...given, counts: new Counts(host.logger) }
     const root = new Section('', settings)
     refuseMissing(root)
     const outputs = outputsOf(root.section('output'), options)
-    if (isTrial) return new Shipper(host, undefined, inputsOf(root, options, new Registry(host, ''), []), outputs)
+    const countsMs = root.boolean('logging.metrics.enabled', true) ? root.duration('logging.metrics.period', 30_000) : undefined
+    const parts = { host, outputs, counts: options.counts, countsMs }
+    if (isTrial) return new Shipper({ ...parts, data: undefined, inputs: inputsOf(root, options, new Registry(host, ''), []) })
     await host.disk.makeDirectory(dataDir)
     const lock = await host.disk.lock(join(dataDir, 'filebeat.lock'))
     try {
       const registry = await Registry.open(host, join(dataDir, 'registry.json'))
       for (const output of outputs.values()) await output.open?.()
       const unfinished = [...outputs.values()].flatMap((output) => output.unfinished ?? [])
-      return new Shipper(host, { lock, registry }, inputsOf(root, options, registry, unfinished), outputs)
+      return new Shipper({ ...parts, data: { lock, registry }, inputs: inputsOf(root, options, registry, unfinished) })
     } catch (error) {
       for (const output of outputs.values()) await output.close()
       await lock.release()
@@ -80,7 +99,8 @@ export class Shipper {
   async run({ once = false } = {}): Promise<void> {
     const { clock, logger, timers } = this.#host
     const outputs = [...this.outputs.values()]
-    const backlog = new Backlog(outputs)
+    const backlog = this.#backlog
+    const counting = this.#logCounts()
     const room = { chunk: Buffer.allocUnsafeSlow(chunkSize) }
     let [scanAt, savedAt] = [0, clock.monotonic()]
     const scanIfDue = async (): Promise<void> => {
@@ -112,9 +132,21 @@ export class Shipper {
       if (!(await this.#drained(backlog)))
         logger.warn('the outputs did not accept all events before the stop; the rest is sent after the next start')
     } finally {
+      counting?.cancel()
       await this.#save(outputs, true)
       await this.close()
+      if (this.hasDropped) logger.error('events were dropped; earlier log lines name each', { ...this.counts })
+      else if (counting) logger.info('events since the start', { ...this.counts })
     }
+  }
+  #logCounts(): Timer | undefined {
+    if (!this.#countsMs) return undefined
+    let last = JSON.stringify(this.counts)
+    return this.#host.timers.every(this.#countsMs, () => {
+      const now = JSON.stringify(this.counts)
+      if (now !== last) this.#host.logger.info('events since the start', { ...this.counts })
+      last = now
+    })
   }
   /** Pending events may take any time, until `stop`. */
   async #drained(backlog: Backlog): Promise<boolean> {
@@ -130,6 +162,7 @@ export class Shipper {
   }
   stop(): void {
     this.#isStopped = true
+    this.#backlog.stop()
     this.#onStop()
   }
   async close(): Promise<void> {
@@ -150,7 +183,12 @@ function refuseMissing(root: Section): void {
   if (root.boolean('management.enabled', false)) throw new ShipperConfigError('management.enabled: central management is not supported')
 }
 
-function inputsOf(root: Section, options: ShipperOptions, registry: Registry, unfinished: InputContext['unfinished']): Input[] {
+function inputsOf(
+  root: Section,
+  options: ShipperOptions & OutputContext,
+  registry: Registry,
+  unfinished: InputContext['unfinished'],
+): Input[] {
   const { host, hostName, agent } = options
   const name = root.text('name', hostName)
   const given = root.tree('fields') as Fields
@@ -158,6 +196,7 @@ function inputsOf(root: Section, options: ShipperOptions, registry: Registry, un
   mergeInto(fields, root.boolean('fields_under_root', false) || Object.keys(given).length === 0 ? given : { fields: given })
   const warn: ProcessorContext['warn'] = (event, facts) => host.logger.warn(event, facts)
   const general = {
+    counts: options.counts,
     tags: root.list('tags'),
     fields,
     builtin: { ecs: { version: '8.0.0' }, host: { name }, agent: { ...agent, name } },

@@ -14,6 +14,8 @@ export class Catalog {
   isPending = false
   /** The files that were open when the scan began, or were opened by it. */
   openCount = 0
+  /** The bytes that were seen in files and disappeared before they were read. */
+  lostSize = 0
   readonly #byId = new Map<string, FollowedFile>()
   readonly #seldom: Seldom
 

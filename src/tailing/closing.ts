@@ -60,6 +60,7 @@ function reportLoss(catalog: Catalog, { state, position, unreadSize }: FollowedF
     bytes: unreadSize,
     because,
   })
+  catalog.lostSize += unreadSize
   state.size = position
   catalog.states.changed()
 }

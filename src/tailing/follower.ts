@@ -35,6 +35,9 @@ export class Follower {
     this.#options = options
     this.#catalog = new Catalog(options.host, options.states)
   }
+  get lostSize(): number {
+    return this.#catalog.lostSize
+  }
   /** In the order in which they were found. */
   get files(): Iterable<FollowedFile> {
     return this.#catalog.all

@@ -159,6 +159,7 @@ export const pureOfNode: Readonly<Record<string, readonly string[] | '*'>> = {
   'node:assert/strict': '*',
   'node:path': '*',
   'node:util': '*',
+  'node:stream': ['Readable', 'pipeline'],
   'node:module': ['createRequire'],
   'node:net': ['isIP', 'isIPv4', 'isIPv6', 'BlockList'],
   'node:crypto': [

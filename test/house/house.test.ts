@@ -49,6 +49,7 @@ const interfacesOfHost = [
   'logger.ts',
   'logger-levels.ts',
   'seldom.ts',
+  'retries.ts',
   'few-lines.ts',
   'browser-guard.ts',
   'request-head.ts',

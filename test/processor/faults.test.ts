@@ -148,7 +148,7 @@ test('from a topic: after kill -9 of the processor, and with a store that is bus
   expect(whole.code).toBe(0)
   // One line was never sent, one document was deleted, and one record was sent twice.
   appendFileSync(log, 'new\n')
-  store.documents.delete('lines/lines-0-5')
+  store.documents.delete([...store.documents.keys()].find((key) => key.startsWith('lines/lines-0-5~'))!)
   await produce('lines', [values[3]])
   await until('the repeated record is a document', () => store.documents.size === 399)
   const broken = await audit()

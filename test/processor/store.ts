@@ -59,9 +59,9 @@ export class Store {
     }
     return { errors: items.some((item) => JSON.stringify(item).includes('error')), items }
   }
+  /** Finds documents only by their ids. */
   #search(body: string): object {
-    const values = body === '' ? [] : (JSON.parse(body) as { query: { ids: { values: string[] } } }).query.ids.values
-    const wanted = new Set(values)
+    const wanted = new Set(body === '' ? [] : (JSON.parse(body) as { query?: { ids?: { values: string[] } } }).query?.ids?.values)
     return { hits: { hits: [...this.documents.values()].flatMap(({ id }) => (wanted.has(id) ? [{ _id: id }] : [])) } }
   }
 }

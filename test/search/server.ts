@@ -50,3 +50,9 @@ export async function startServer(parts: Partial<NodeParts> = {}): Promise<Serve
     stop: () => http.close(),
   }
 }
+
+/** All documents of the indices, also the latest. */
+export async function documentsIn(server: Server, indices: string): Promise<{ _id: string; _source: any }[]> {
+  await server.call('POST', `/${indices}/_refresh`)
+  return (await server.call('POST', `/${indices}/_search`, { size: 10_000 })).body.hits?.hits ?? []
+}

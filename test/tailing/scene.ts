@@ -4,7 +4,7 @@ import type { FileFacts, Host } from '../../src/host/host.ts'
 import { Event } from '../../src/processor/event/event.ts'
 import { file as fileInput } from '../../src/processor/inputs/file/file.ts'
 import { parsePipeline } from '../../src/processor/language/parse.ts'
-import type { PluginIo } from '../../src/processor/plugin-io.ts'
+import type { CountingIo } from '../../src/processor/plugin-io.ts'
 import { Settings } from '../../src/processor/settings.ts'
 import { filesAt } from '../../src/shipper/paths.ts'
 import { SimulatedDisk, type SimulatedFile } from '../../src/simulation/disk.ts'
@@ -135,7 +135,7 @@ export class Scene {
     const text = `input { file { path => "${pattern}" ${settings.includes('start_position') ? '' : 'start_position => beginning'} ${settings} } }`
     const [node] = parsePipeline([{ file: 'test.conf', text }]).input
     const context = contextWith({ logger: host.logger })
-    const io = { ...context, host, dataDir: '/data', glob: (one: string) => filesAt(host.disk, one) } as unknown as PluginIo
+    const io = { ...context, host, dataDir: '/data', glob: (one: string) => filesAt(host.disk, one) } as unknown as CountingIo
     const input = fileInput(new Settings('input', node as never), io, (fields) => new Event(context.references, fields, 0))
     const ended = input.run((events) =>
       this.#take(

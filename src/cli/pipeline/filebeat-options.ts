@@ -15,7 +15,7 @@ Options:
   -E NAME=VALUE           a setting that goes before those of the files; may be repeated
   -e                      accepted: logs always go to standard error
   -d SELECTORS            log decisions, too; the selectors are accepted
-  --once                  end when everything there is has been sent
+  --once                  end when everything there is has been sent; the exit code is 1 if a line was dropped
   --path.home DIR         folder of configuration and data
   --path.config DIR       where configurations lie (default: path.home, or the current folder)
   --path.data DIR         folder for positions (default: data in path.home, or data/filebeat)

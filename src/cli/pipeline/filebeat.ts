@@ -70,7 +70,7 @@ export const filebeat: Tool = async (argv, io) => {
   })
   await shipper.run({ once: options.once })
   http.close()
-  return exitCode
+  return exitCode === 0 && options.once && shipper.hasDropped ? 1 : exitCode
 }
 
 async function reachOutputs(shipper: Shipper, io: ToolIo): Promise<boolean> {

@@ -102,7 +102,7 @@ function sentenceOf(gap: Gap): string {
     case 'twoRecords':
       return `the line at byte ${gap.offset} of ${gap.file} has two records, ${gap.earlier} and ${gap.record}`
     case 'twoDocuments':
-      return `record ${gap.record} has documents in several indices`
+      return `record ${gap.record} has more than one document`
     default:
       return gap satisfies never
   }

@@ -226,12 +226,10 @@ export class KafkaClient {
   async leaderOf(name: string, partition: number): Promise<number> {
     const topic = this.#topics.get(name) ?? (await this.#askForTopic(name, {}))
     const found = topic.partitions.find(({ partitionIndex }) => partitionIndex === partition)
+    if (found && found.leaderId >= 0) return found.leaderId
+    this.#topics.delete(name)
     if (!found) throw new RefusedError(3, `topic ${name} has no partition ${partition}; it has ${topic.partitions.length}`)
-    if (found.leaderId < 0) {
-      this.#topics.delete(name)
-      throw new RefusedError(5, `partition ${name}-${partition} has no leader at the moment`)
-    }
-    return found.leaderId
+    throw new RefusedError(5, `partition ${name}-${partition} has no leader at the moment`)
   }
 
   /** Returns the coordinator of a group or transactional id. Makes one attempt. */

@@ -9,6 +9,11 @@ import type { KafkaClient } from './client.ts'
 import { ConnectionError } from './connection.ts'
 import { byLeader, byTopic, earliest, latest, listOffsets, partitionName, type TopicPartition } from './offsets.ts'
 
+export interface Position extends TopicPartition {
+  offset: number
+  /** The topic that the offset belongs to. If it was deleted and created again, the fetcher continues at the beginning of the new one. */
+  topicId?: string
+}
 export interface FetcherOptions {
   host: Host
   client: KafkaClient
@@ -23,6 +28,8 @@ export interface FetcherOptions {
   recordsMax?: number
   /** Called for errors after which the fetcher tries again, for a log line. */
   onTrouble?: (error: Error) => void
+  /** Called when a position moves without a seek, because its offset is not in the log or its topic is a new one. */
+  onReset?: (from: Position, to: Position) => void
 }
 export interface Fetched extends TopicPartition {
   /** Begins with the batch that contains the fetch offset. The last batch may be incomplete. */
@@ -38,7 +45,7 @@ const backoffMs = 200
 export class Fetcher {
   readonly #options: FetcherOptions
   /** By partition name. */
-  readonly #positions = new Map<string, TopicPartition & { offset: number }>()
+  readonly #positions = new Map<string, Position>()
   /** The leaders with a request in flight. */
   readonly #flying = new Set<number>()
   readonly #landed: { names: readonly string[]; outcome: Fetched[] | Error }[] = []
@@ -51,7 +58,7 @@ export class Fetcher {
   }
 
   /** Sets the partitions to fetch and their offsets. Replaces all earlier ones. */
-  assign(positions: readonly (TopicPartition & { offset: number })[]): void {
+  assign(positions: readonly Position[]): void {
     this.#positions.clear()
     for (const position of positions) this.#positions.set(partitionName(position), { ...position })
   }
@@ -65,7 +72,7 @@ export class Fetcher {
     this.#closed = true
     this.#positions.clear()
   }
-  get positions(): readonly (TopicPartition & { offset: number })[] {
+  get positions(): readonly Position[] {
     return [...this.#positions.values()]
   }
 
@@ -161,7 +168,7 @@ export class Fetcher {
     await this.#options.host.timers.sleep(backoffMs)
   }
 
-  async #fetch(leader: number, positions: (TopicPartition & { offset: number })[]): Promise<Fetched[]> {
+  async #fetch(leader: number, positions: Position[]): Promise<Fetched[]> {
     const {
       client,
       readCommitted = false,
@@ -176,6 +183,9 @@ export class Fetcher {
     for (const [topic, list] of byTopic(positions)) {
       const { topicId } = await client.topic(topic)
       if (topicId === uuidZero) allHaveIds = false
+      const outdated = list.filter((one) => one.topicId !== undefined && one.topicId !== topicId && topicId !== uuidZero)
+      for (const position of outdated) await this.#reset(position, 'earliest', topicId)
+      if (outdated.length > 0) return []
       topics.push({
         topic,
         topicId,
@@ -197,7 +207,8 @@ export class Fetcher {
         const at = { topic, partition: part.partitionIndex }
         const position = positions.find((one) => one.topic === topic && one.partition === at.partition)
         if (!position) continue
-        if (part.errorCode === errors.offsetOutOfRange.code) await this.#reset(at, position.offset)
+        if (part.errorCode === errors.offsetOutOfRange.code)
+          await this.#reset(position, this.#options.offsetReset ?? 'latest', position.topicId)
         else if (part.errorCode !== 0) {
           client.forget({ kind: 'leader', ...at })
           throw new RefusedError(
@@ -216,15 +227,17 @@ export class Fetcher {
     }
     return fetched
   }
-  async #reset(at: TopicPartition, from: number): Promise<void> {
-    const { client, offsetReset = 'latest', readCommitted = false } = this.#options
-    if (offsetReset === 'none')
-      throw new RefusedError(
-        errors.offsetOutOfRange,
-        `offset ${from} of ${partitionName(at)} is not in the log, and auto.offset.reset is none`,
-      )
-    const found = await listOffsets(client, [{ ...at, timestamp: offsetReset === 'earliest' ? earliest : latest }], { readCommitted })
-    this.seek(at, found.get(partitionName(at)) ?? from)
+  async #reset(from: Position, to: 'earliest' | 'latest' | 'none', topicId: string | undefined): Promise<void> {
+    const { client, readCommitted = false, onReset } = this.#options
+    const name = partitionName(from)
+    if (to === 'none')
+      throw new RefusedError(errors.offsetOutOfRange, `offset ${from.offset} of ${name} is not in the log, and auto.offset.reset is none`)
+    const found = await listOffsets(client, [{ ...from, timestamp: to === 'earliest' ? earliest : latest }], { readCommitted })
+    const position = this.#positions.get(name)
+    if (position?.offset !== from.offset || position.topicId !== from.topicId) return
+    position.offset = found.get(name) ?? from.offset
+    if (topicId !== undefined) position.topicId = topicId
+    onReset?.(from, position)
   }
 }
 

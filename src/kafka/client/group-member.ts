@@ -36,6 +36,12 @@ const attemptsMax = 1000
 /** A short limit: the caller repeats a failed commit with its next one, which has later offsets. */
 const commitTimeoutMs = 10_000
 
+interface Committed extends TopicPartition {
+  offset: number
+  /** A text that the group stores beside the offset. */
+  metadata?: string
+}
+
 export class GroupMember {
   readonly #options: GroupMemberOptions
   readonly #target: Target
@@ -212,7 +218,7 @@ export class GroupMember {
   }
 
   /** Commits the next offset to read of each partition. Returns false if the group has begun a rebalance or removed this member. */
-  async commit(offsets: readonly (TopicPartition & { offset: number })[]): Promise<boolean> {
+  async commit(offsets: readonly Committed[]): Promise<boolean> {
     if (offsets.length === 0) return true
     const { client, groupId, groupInstanceId = null } = this.#options
     const overtaken = (code: number): boolean => lost.has(code) || code === errors.rebalanceInProgress.code
@@ -226,7 +232,11 @@ export class GroupMember {
         groupInstanceId,
         topics: [...byTopic(offsets)].map(([name, list]) => ({
           name,
-          partitions: list.map(({ partition, offset }) => ({ partitionIndex: partition, committedOffset: offset, committedMetadata: '' })),
+          partitions: list.map(({ partition, offset, metadata = '' }) => ({
+            partitionIndex: partition,
+            committedOffset: offset,
+            committedMetadata: metadata,
+          })),
         })),
       },
       {
@@ -243,6 +253,9 @@ export class GroupMember {
   /** The committed offsets by `partitionName`, without partitions that have none. */
   committed(partitions: readonly TopicPartition[]): Promise<Map<string, number>> {
     return committedOffsets(this.#options.client, this.#options.groupId, partitions)
+  }
+  commits(partitions: readonly TopicPartition[]): Promise<Committed[]> {
+    return commitsOf(this.#options.client, this.#options.groupId, partitions)
   }
 
   /** Leaves the group, so that other members take over at once. A static member does not leave, because it is expected to return. */
@@ -267,6 +280,9 @@ export async function committedOffsets(
   groupId: string,
   partitions: readonly TopicPartition[] | null,
 ): Promise<Map<string, number>> {
+  return new Map((await commitsOf(client, groupId, partitions)).map((one) => [partitionName(one), one.offset]))
+}
+async function commitsOf(client: KafkaClient, groupId: string, partitions: readonly TopicPartition[] | null): Promise<Committed[]> {
   const topics =
     partitions && [...byTopic(partitions)].map(([name, list]) => ({ name, partitionIndexes: list.map(({ partition }) => partition) }))
   const answer = await client.call(
@@ -277,23 +293,20 @@ export async function committedOffsets(
       errorsIn: (response) => [...(response.groups.length > 0 ? response.groups : [response]), ...partsOf(response)],
     },
   )
-  return new Map(
-    partsOf(answer)
-      .filter(({ offset }) => offset >= 0)
-      .map((part) => [partitionName(part), part.offset]),
-  )
+  return partsOf(answer).filter(({ offset }) => offset >= 0)
 }
 type OffsetFetchAnswer = {
-  topics: { name: string; partitions: { partitionIndex: number; committedOffset: number; errorCode: number }[] }[]
+  topics: { name: string; partitions: { partitionIndex: number; committedOffset: number; metadata: string | null; errorCode: number }[] }[]
   groups: { topics: OffsetFetchAnswer['topics'] }[]
 }
-function partsOf(answer: OffsetFetchAnswer): (TopicPartition & { offset: number; errorCode: number })[] {
+function partsOf(answer: OffsetFetchAnswer): (Committed & { errorCode: number })[] {
   const topics = answer.groups.length > 0 ? answer.groups[0].topics : answer.topics
   return topics.flatMap(({ name, partitions }) =>
-    partitions.map(({ partitionIndex, committedOffset, errorCode }) => ({
+    partitions.map(({ partitionIndex, committedOffset, metadata, errorCode }) => ({
       topic: name,
       partition: partitionIndex,
       offset: committedOffset,
+      metadata: metadata ?? '',
       errorCode,
     })),
   )

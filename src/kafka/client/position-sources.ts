@@ -1,5 +1,6 @@
 /** Sources of a consumer's partitions and positions: a single partition, or a consumer group. */
 import type { Host } from '../../host/host.ts'
+import { uuidZero } from '../../wire/schema.ts'
 import { isTransient, type KafkaClient } from './client.ts'
 import type { GroupMember } from './group-member.ts'
 import { earliest, latest, listOffsets, partitionName, type TopicPartition } from './offsets.ts'
@@ -69,7 +70,13 @@ interface GroupPositionsOptions {
   reset: OffsetReset
   readCommitted: boolean
   createsTopics: boolean
+  /**
+   * Positions and commits name their topic by its id, so a topic that is deleted and created again is read from its beginning. Without
+   * this, the old offset applies to the new topic, as with Apache's consumer.
+   */
+  followsTopicIds?: boolean
 }
+const topicIdPrefix = 'topic.id='
 /** Time between two requests for a topic that does not exist yet. */
 const missingTopicMs = 500
 
@@ -78,6 +85,9 @@ export class GroupPositions implements PositionSource {
   readonly #options: GroupPositionsOptions
   /** The subscribed topics and their numbers of partitions. If these change, the member joins again. */
   #seen = ''
+  readonly #topicIds = new Map<string | null, string>()
+  /** The topics that were deleted and created again while this consumer ran. */
+  readonly #renewed = new Set<string | null>()
   #refreshAt = Infinity
   #refreshing = false
   #grown = false
@@ -94,22 +104,32 @@ export class GroupPositions implements PositionSource {
     return this.#grown || member.mustJoin
   }
   async assign(before: readonly Position[]): Promise<readonly Position[]> {
-    const { client, member, topics, reset, readCommitted } = this.#options
+    const { client, member, topics, reset, readCommitted, followsTopicIds } = this.#options
     const names = await topics()
     this.#seen = await this.#shape(names)
     this.#grown = false
+    const topicIds = new Map(this.#topicIds)
     const partitions = await member.join(names)
     this.#planRefresh()
-    const committed = partitions.length > 0 ? await member.committed(partitions) : new Map<string, number>()
-    const held = new Map(before.map((one) => [partitionName(one), one.offset]))
-    const known = partitions.flatMap((one) => {
-      const offset = committed.get(partitionName(one)) ?? held.get(partitionName(one))
-      return offset === undefined ? [] : [{ ...one, offset }]
-    })
-    const without = partitions.filter((one) => !committed.has(partitionName(one)) && !held.has(partitionName(one)))
-    if (reset === 'none' && without.length > 0)
-      throw new Error(`Undefined offset with no reset policy for partitions: [${without.map(partitionName).join(', ')}]`)
-    return [...known, ...(await endsOf(client, without, reset === 'earliest' ? 'earliest' : 'latest', readCommitted))]
+    const known = new Map(before.map((one) => [partitionName(one), one]))
+    for (const { metadata = '', topic, partition, offset } of partitions.length > 0 ? await member.commits(partitions) : []) {
+      const topicId = followsTopicIds && metadata.startsWith(topicIdPrefix) ? metadata.slice(topicIdPrefix.length) : undefined
+      known.set(partitionName({ topic, partition }), { topic, partition, offset, ...(topicId !== undefined && { topicId }) })
+    }
+    const without = partitions.filter((one) => !known.has(partitionName(one)))
+    const isNew = ({ topic }: TopicPartition): boolean => this.#renewed.has(topic)
+    const [fresh, others] = [without.filter(isNew), without.filter((one) => !isNew(one))]
+    if (reset === 'none' && others.length > 0)
+      throw new Error(`Undefined offset with no reset policy for partitions: [${others.map(partitionName).join(', ')}]`)
+    return [
+      ...partitions.flatMap((one) => known.get(partitionName(one)) ?? []),
+      ...(await endsOf(client, fresh, 'earliest', readCommitted)),
+      ...(await endsOf(client, others, reset === 'earliest' ? 'earliest' : 'latest', readCommitted)),
+    ].map((one) => (topicIds.has(one.topic) ? { topicId: topicIds.get(one.topic), ...one } : one))
+  }
+  /** A failed request may mean that a topic has other partitions now. */
+  doubt(): void {
+    this.#refreshAt = Math.min(this.#refreshAt, this.#options.host.clock.monotonic() + missingTopicMs)
   }
   #refresh(): void {
     this.#refreshing = true
@@ -134,16 +154,23 @@ export class GroupPositions implements PositionSource {
   }
   async #shape(names: readonly string[]): Promise<string> {
     if (names.length === 0) return ''
-    const { client, createsTopics } = this.#options
+    const { client, createsTopics, followsTopicIds } = this.#options
     const { topics } = await client.retrying('Metadata', () => client.metadata(names, { allowAutoTopicCreation: createsTopics }))
     this.#isIncomplete = topics.some(({ errorCode }) => errorCode !== 0)
+    for (const { name, topicId } of followsTopicIds ? topics : []) {
+      if (topicId === uuidZero) continue
+      if ((this.#topicIds.get(name) ?? topicId) !== topicId) this.#renewed.add(name)
+      this.#topicIds.set(name, topicId)
+    }
     return topics
-      .map(({ name, partitions }) => `${name}:${partitions.length}`)
+      .map(({ name, partitions }) => `${name}:${partitions.length}:${this.#topicIds.get(name)}`)
       .sort()
       .join()
   }
   async commit(positions: readonly Position[]): Promise<void> {
-    await this.#options.member.commit(positions)
+    await this.#options.member.commit(
+      positions.map((one) => ({ ...one, metadata: one.topicId === undefined ? '' : topicIdPrefix + one.topicId })),
+    )
   }
   close(): Promise<void> {
     return this.#options.member.leave()

@@ -4,7 +4,7 @@
  */
 import type { Host } from '../../host/host.ts'
 import { ConnectionError } from './connection.ts'
-import type { Fetched, Fetcher } from './fetcher.ts'
+import type { Fetched, Fetcher, Position } from './fetcher.ts'
 import { partitionName, type TopicPartition } from './offsets.ts'
 import { RefusedError } from '../protocol/errors.ts'
 import { controlType, controlTypeOf } from '../records/control.ts'
@@ -18,7 +18,7 @@ export interface ConsumedRecord {
   timestampType: 'CreateTime' | 'LogAppendTime' | undefined
   record: Record
 }
-export type Position = TopicPartition & { offset: number }
+export type { Position }
 /** Provides the assigned partitions and the positions to begin at. */
 export interface PositionSource {
   /** True before the first `assign`, and whenever `assign` must be called again. Throws if the consumer cannot continue. */

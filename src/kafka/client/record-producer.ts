@@ -89,6 +89,8 @@ const recordOverhead = 24
 const versionWithBatches = 3
 const versionWithZstd = 7
 
+export class RecordTooLargeError extends Error {}
+
 export class RecordProducer {
   readonly #options: RecordProducerOptions & ProducerSettings
   readonly #identities: BatchIdentities | undefined
@@ -123,7 +125,7 @@ export class RecordProducer {
     if (size > maxRequestSize) {
       onError(
         record,
-        new Error(
+        new RecordTooLargeError(
           `The message is ${size} bytes when serialized which is larger than ${maxRequestSize}, which is the value of the max.request.size configuration.`,
         ),
       )
@@ -271,8 +273,16 @@ export class RecordProducer {
     const { partition } = batch
     const leftMs = deliveryTimeoutMs - (host.clock.monotonic() - batch.since)
     this.#busyPartitions.add(partition)
+    const leader = async (): Promise<number> => {
+      // The topic may have been deleted, and created again with fewer partitions. Without a timeout, nothing else would end the wait.
+      this.#topic = await client.topic(topic, { allowAutoTopicCreation: true, callTimeoutMs: 0 })
+      const count = this.#topic.partitions.length
+      if (partition < count || leftMs < Infinity) return client.leaderOf(topic, partition)
+      this.#sticky = -1
+      throw new Error(`topic ${topic} has no partition ${partition} any more; it has ${count}`)
+    }
     client
-      .retrying(`the leader of ${topic}-${partition}`, () => client.leaderOf(topic, partition), leftMs)
+      .retrying(`the leader of ${topic}-${partition}`, leader, leftMs)
       .catch((error: Error) => this.#drop(batch, error))
       .finally(() => {
         this.#busyPartitions.delete(partition)
@@ -328,7 +338,7 @@ export class RecordProducer {
     const { host, client, topic, retries, retryBackoffMs, deliveryTimeoutMs } = this.#options
     const refusal = error instanceof RefusedError ? error.error : undefined
     if (this.#discarding) return this.#drop(batch, error)
-    if (refusal === errors.messageTooLarge && batch.records.length > 1) return this.#split(batch)
+    if ((refusal === errors.messageTooLarge || refusal === errors.recordListTooLarge) && batch.records.length > 1) return this.#split(batch)
     // The broker has lost its state of this producer. The batch gets a new identity.
     const isForgotten =
       batch.identity !== undefined &&

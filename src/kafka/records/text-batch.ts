@@ -54,10 +54,9 @@ export class TextBatch {
   get size(): number {
     return this.#size
   }
-  /** `timestamp`: ms since 1970. */
-  add(value: string | WritableText, key: string | null, timestamp: number): void {
+  /** `timestamp`: ms since 1970. Returns false, and adds nothing, if the record would be larger than `sizeMax`. */
+  add(value: string | WritableText, key: string | null, timestamp: number, sizeMax: number): boolean {
     if (this.#count === 0) this.#baseTimestamp = this.#maxTimestamp = timestamp
-    else if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
     const keySize = key === null ? -1 : Buffer.byteLength(key)
     this.#ensure((typeof value === 'string' ? 3 * value.length : value.sizeMax) + keySize + overheadMax + this.#headers.length)
     const delta = timestamp - this.#baseTimestamp
@@ -66,6 +65,8 @@ export class TextBatch {
     const guess = this.#size + headSize + 2 * varintSize(this.#valueSize)
     const valueSize = typeof value === 'string' ? this.#bytes.write(value, guess) : value.write(this.#bytes, guess)
     const bodySize = headSize + varintSize(valueSize) + valueSize + this.#headers.length
+    if (varintSize(bodySize) + bodySize > sizeMax) return false
+    if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
     const valueAt = this.#size + varintSize(bodySize) + headSize + varintSize(valueSize)
     if (valueAt !== guess) this.#bytes.copyWithin(valueAt, guess, guess + valueSize)
     this.#valueSize = valueSize
@@ -81,6 +82,7 @@ export class TextBatch {
     for (let at = 0; at < this.#headers.length; at++) this.#bytes[this.#size++] = this.#headers[at]
     this.#count++
     this.#stored = undefined
+    return true
   }
   /** Begins to compress, so that `seal` takes less time. Nothing may be added from now on. */
   compress(codec: CodecName, levels: CompressionLevels): Promise<Buffer> {

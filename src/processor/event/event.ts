@@ -40,6 +40,7 @@ export class Event {
   /** The id of the event in an index. It is the same each time the source is read again. */
   id: string | undefined
   #copies = 0
+  #isIdUsed = false
 
   /** The event keeps `fields` itself, so the caller must not change them afterwards. Missing `@timestamp` and `@version` are added. */
   constructor(references: FieldReferences, fields: Fields, nowMs: number) {
@@ -163,6 +164,17 @@ export class Event {
     if (Array.isArray(tags)) {
       if (!tags.includes(name)) tags.push(name)
     } else this.fields['tags'] = tags === undefined || tags === null || tags === name ? [name] : [tags, name]
+  }
+  /** Whether `@timestamp` is the time when the event was read. */
+  get hasReadingTime(): boolean {
+    const timestamp = this.fields['@timestamp']
+    return timestamp instanceof Timestamp && timestamp.ms === this.#createdMs
+  }
+  /** Notes that a document gets the id. Returns whether one has it already, or a copy of the event has an id that begins with it. */
+  useId(): boolean {
+    const isUsed = this.#isIdUsed || this.#copies > 0
+    this.#isIdUsed = true
+    return isUsed
   }
   clone(): Event {
     const fields = copyOf(this.fields) as Fields

@@ -1,12 +1,14 @@
+import { recordId } from '../../elastic/document-ids.ts'
+import { troubleLog } from '../../host/retries.ts'
 import { KafkaClient } from '../../kafka/client/client.ts'
-import { Fetcher } from '../../kafka/client/fetcher.ts'
+import { Fetcher, type Position } from '../../kafka/client/fetcher.ts'
 import { GroupMember } from '../../kafka/client/group-member.ts'
 import { GroupPositions } from '../../kafka/client/position-sources.ts'
 import { RecordConsumer, type ConsumedRecord } from '../../kafka/client/record-consumer.ts'
 import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
 import { codecOf } from '../codecs/codec.ts'
 import type { Event, Fields } from '../event/event.ts'
-import { kafkaSecurityOf, kafkaTrouble, unusedClientSettings } from '../kafka-settings.ts'
+import { kafkaSecurityOf, unusedClientSettings } from '../kafka-settings.ts'
 import type { InputFactory } from '../plugin-io.ts'
 
 /** The longest wait of a poll, and so of a stop. */
@@ -56,9 +58,10 @@ export const kafka: InputFactory = (settings, io, make) => {
   const events = (consumed: ConsumedRecord): Event[] => {
     const { topic, partition, record } = consumed
     const made: Event[] = []
+    const id = recordId(topic, partition, record)
     const take = (fields: Fields): void => {
       const event = make(fields)
-      event.id = `${topic}-${partition}-${record.offset}${made.length === 0 ? '' : `-${made.length}`}`
+      event.id = made.length === 0 ? id : `${id}-${made.length}`
       if (decoration !== 'none' && decoration !== 'false') event.metadata['kafka'] = decorated(consumed, groupId, decoration === 'extended')
       made.push(event)
     }
@@ -67,11 +70,25 @@ export const kafka: InputFactory = (settings, io, make) => {
     return made
   }
 
+  const onReset = ({ topic, partition, offset: from, topicId }: Position, { offset: to, topicId: now }: Position): void => {
+    const facts = { topic, partition, from, to }
+    if (now !== topicId)
+      io.logger.warn(
+        'a topic was deleted and created again; reading the new one from its beginning. Unread records of the old one are lost',
+        facts,
+      )
+    else if (to < from) io.logger.warn('a partition ends before the position of the group; continuing as auto_offset_reset says', facts)
+    else {
+      io.dropped(to - from)
+      io.logger.error('records were deleted before they were read; raise the retention of the topic', { ...facts, records: to - from })
+    }
+  }
+
   let isStopped = false
   return {
     keepsPosition: true,
     async run(deliver) {
-      const onTrouble = kafkaTrouble(io, 'a request to Kafka failed; trying again', bootstrapServers)
+      const onTrouble = troubleLog(host, 'a request to Kafka failed; trying again', { servers: bootstrapServers })
       while (!isStopped) {
         const client = new KafkaClient({ host, bootstrapServers, clientId, security, callTimeoutMs: Infinity, onRetry: onTrouble })
         try {
@@ -86,8 +103,23 @@ export const kafka: InputFactory = (settings, io, make) => {
             reset,
             readCommitted,
             createsTopics: pattern === undefined,
+            followsTopicIds: true,
           })
-          const fetcher = new Fetcher({ host, client, readCommitted, offsetReset: reset, onTrouble, ...defined(fetching) })
+          const fetcher = new Fetcher({
+            host,
+            client,
+            readCommitted,
+            offsetReset: reset,
+            onTrouble: (error) => {
+              source.doubt()
+              onTrouble(error)
+            },
+            onReset: (from, to) => {
+              source.doubt()
+              onReset(from, to)
+            },
+            ...defined(fetching),
+          })
           const consumer = new RecordConsumer({ host, fetcher, source, readCommitted, autoCommitMs, onTrouble })
           while (!isStopped) {
             await consumer.assign()

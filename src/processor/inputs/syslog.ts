@@ -165,8 +165,9 @@ export const syslog: InputFactory = (settings, io, make) => {
       const listener = await world.network.listen({ host, port }, (connection) => read(connection, deliver))
       let dropped = 0
       const socket = await io.datagrams.listen({ host, port: listener.port }, (bytes, { address }) => {
-        if (waiting.size < waitingMax) void track(eventsOf(bytes, address), deliver)
-        else if (dropped++ % 10_000 === 0)
+        if (waiting.size < waitingMax) return void track(eventsOf(bytes, address), deliver)
+        io.dropped(1)
+        if (dropped++ % 10_000 === 0)
           logger.warn('dropping syslog messages, because the outputs are too slow; queue.type: persisted stores more of them', {
             port,
             dropped,

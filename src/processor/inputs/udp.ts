@@ -23,6 +23,7 @@ export const udp: InputFactory = (settings, io, make) => {
       const socket = await io.datagrams.listen({ host, port, receiveBufferBytes }, (bytes, { address }) => {
         if (waiting.size >= queueMax) {
           // Senders of UDP cannot be slowed down.
+          io.dropped(1)
           if (dropped++ % 10_000 === 0)
             io.logger.warn('dropping datagrams, because the outputs are too slow; queue.type: persisted stores more of them', {
               port,

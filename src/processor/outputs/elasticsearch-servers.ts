@@ -1,5 +1,6 @@
 /** The settings for the addresses of Elasticsearch servers, and for authentication. */
 import type { ElasticOptions } from '../../elastic/client.ts'
+import { usualBackoff } from '../../host/retries.ts'
 import type { PluginIo } from '../plugin-io.ts'
 import type { Settings } from '../settings.ts'
 import { clientTlsOf } from '../tls-settings.ts'
@@ -34,13 +35,11 @@ export function serversOf(settings: Settings, io: PluginIo): Omit<ElasticOptions
     'pool_max_per_route',
     'resurrect_delay',
     'validate_after_inactivity',
-    'retry_initial_interval',
-    'retry_max_interval',
-    'silence_errors_in_log',
-    'failure_type_logging_whitelist',
   )
+  const firstMs = settings.number('retry_initial_interval', usualBackoff.firstMs / 1000) * 1000
   return {
     urls,
+    backoff: { firstMs, maxMs: settings.number('retry_max_interval', Math.max(firstMs, usualBackoff.maxMs) / 1000) * 1000 },
     authorization:
       apiKey !== undefined ? `ApiKey ${base64(apiKey)}` : user === undefined ? undefined : `Basic ${base64(`${user}:${password ?? ''}`)}`,
     timeoutMs: settings.number('timeout', 60) * 1000,

@@ -26,19 +26,16 @@ export function installTemplate(settings: Settings, io: PluginIo, client: Elasti
   const place = `/${isComposable ? '_index_template' : '_template'}/${encodeURIComponent(name)}`
   let installed: Promise<void> | undefined
   const install = async (): Promise<void> => {
-    if (!overwrites && (await client.ask('HEAD', place)).status === 200) return
-    const { status, body } = await client.ask('PUT', place, text)
+    if (!overwrites && (await client.insist('HEAD', place)).status === 200) return
+    const { status, body } = await client.insist('PUT', place, text)
     if (status >= 300)
       io.logger.error('the server rejected the index template; documents are indexed without it', {
         template: path ?? name,
         because: body.toString('utf8', 0, 500),
       })
   }
-  return () =>
-    (installed ??= install().catch((error: Error) => {
-      installed = undefined
-      io.logger.warn('the index template could not be installed yet', { because: error.message })
-    }))
+  // A document that came first would create the index with other mappings.
+  return () => (installed ??= install())
 }
 
 /** A template for the default indices. Dynamic mappings alone would not recognize geographic points, nor which texts to analyze. */

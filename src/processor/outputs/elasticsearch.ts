@@ -1,5 +1,9 @@
+import type { BulkAction } from '../../elastic/bulk.ts'
+import { ElasticClient, type ElasticOptions } from '../../elastic/client.ts'
+import { EarlierDocuments, type OwnAction } from '../../elastic/earlier-documents.ts'
+import { Seldom } from '../../host/seldom.ts'
 import { readJson, writeJson } from '../../text/json.ts'
-import { ElasticClient, type BulkAction } from '../../elastic/client.ts'
+import type { Refused } from '../dead-letters.ts'
 import { isFields, type Event, type Fields } from '../event/event.ts'
 import { Template } from '../event/template.ts'
 import { wantsEcs } from '../filter.ts'
@@ -13,7 +17,15 @@ type Action = (typeof actions)[number]
 
 /** Indexes events in Elasticsearch or OpenSearch. */
 export const elasticsearch: OutputFactory = (settings, io) => {
-  const client = new ElasticClient({ host: io.host, http: io.http, ...serversOf(settings, io) })
+  const { host, http, dataDir } = io
+  const deadStatuses = new Set(settings.list('dlq_custom_codes').map(Number))
+  const droppedTypes = new Set<string | undefined>(settings.list('drop_error_types'))
+  const silenced = new Set<string | undefined>([
+    ...settings.list('silence_errors_in_log'),
+    ...settings.list('failure_type_logging_whitelist'),
+  ])
+  const isFinal: ElasticOptions['isFinal'] = ({ status, type }) => deadStatuses.has(status) || droppedTypes.has(type)
+  const client = new ElasticClient({ host, http, dataDir, isFinal, ...serversOf(settings, io) })
   const template = (name: string): Template | undefined => {
     const text = settings.text(name)
     return text === undefined || text === '' ? undefined : new Template(text, io.zones)
@@ -37,15 +49,26 @@ export const elasticsearch: OutputFactory = (settings, io) => {
     'ilm_policy',
     'codec',
     'document_type',
-    'dlq_custom_codes',
     'dlq_on_failed_indexname_interpolation',
-    'drop_error_types',
     'flush_size',
     'idle_flush_time',
   )
 
+  const earlier = new EarlierDocuments(client, io.logger)
+  const seldom = new Seldom(host.clock)
+  const runId = host.random.bytes(9).toString('base64url')
+  let number = 0
+
+  /** With an id, a request that is repeated or an event that is read again does not make a second document. */
+  const idOf = (event: Event, kind: Action): string | undefined => {
+    if (!id) return event.id ?? (kind === 'index' || kind === 'create' ? `${runId}${(number++).toString(36).padStart(8, '0')}` : undefined)
+    const given = id.of(event)
+    const facts = given.includes('%{') && seldom.due(given)
+    if (facts) io.logger.warn('an event lacks a field for document_id; all such events share one document', { id: given, ...facts })
+    return given
+  }
   /** Returns the action for the event, or the reason why it cannot become a document. */
-  const actionFor = (event: Event): BulkAction | string => {
+  const actionFor = (event: Event): (BulkAction & Pick<OwnAction, 'hasReadingTime'>) | string => {
     const kind = action.of(event) as Action
     if (!actions.includes(kind)) return `unknown action ${kind}`
     const name = stream ? stream.nameFor(event) : index.of(event)
@@ -59,24 +82,41 @@ export const elasticsearch: OutputFactory = (settings, io) => {
       version: version?.of(event),
       versionType: versionType?.of(event),
       ...(kind === 'update' && { retryOnConflict }),
-      // With this id, an event that is read again replaces its document.
-      id: id?.of(event) ?? event.id,
+      id: idOf(event, kind),
+      hasReadingTime: event.hasReadingTime,
       source: kind === 'delete' ? '' : kind === 'update' ? update(event) : writeJson(fields),
     }
   }
   return {
     async write(events) {
-      await install()
-      const refused: { event: Event; reason: string }[] = []
+      const refused: Refused[] = []
       const sent = new Map<BulkAction, Event>()
+      const own: OwnAction[] = []
       for (const event of events) {
         const made = actionFor(event)
-        if (typeof made === 'string') refused.push({ event, reason: made })
-        else sent.set(made, event)
+        if (typeof made === 'string') {
+          refused.push({ event, reason: made })
+          continue
+        }
+        sent.set(made, event)
+        if (id || event.id === undefined) continue
+        event.useId()
+        if (made.action === 'index' || made.action === 'create') own.push(made as OwnAction)
       }
-      for (const one of await client.bulk([...sent.keys()]))
-        refused.push({ event: sent.get(one.action)!, reason: `status ${one.status}: ${one.reason}` })
-      if (refused.length > 0) await io.deadLetters.put(settings.plugin, refused)
+      await install()
+      await earlier.adopt(own)
+      for (const { action: one, status, type, reason } of await client.bulk([...sent.keys()])) {
+        const isConflict = status === 409 && one.action !== 'update'
+        // The index has this very event from an earlier attempt.
+        if (isConflict && !id && one.action === 'create') continue
+        if (!isConflict && !droppedTypes.has(type)) refused.push({ event: sent.get(one)!, reason })
+        else {
+          io.dropped(1)
+          if (!silenced.has(type))
+            io.logger.warn('dropping an event that the index rejected', { index: one.index, id: one.id, because: reason })
+        }
+      }
+      await io.refused(refused)
     },
     async close() {
       client.close()

@@ -1,6 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { dirname, join, normalize } from 'node:path'
 import type { DiskFile } from '../../host/host.ts'
+import { Retries, troubleLog } from '../../host/retries.ts'
 import { codecOf } from '../codecs/codec.ts'
 import type { Event } from '../event/event.ts'
 import { Template } from '../event/template.ts'
@@ -8,7 +9,8 @@ import type { OutputFactory } from '../plugin-io.ts'
 
 /** The number of open files. The one that was written least recently is closed first. */
 const openMax = 100
-const retryMsMax = 10_000
+/** No further attempt makes such a path valid. */
+const wrongNames: readonly unknown[] = ['ENAMETOOLONG', 'EISDIR', 'ENOTDIR', 'EEXIST', 'ERR_INVALID_ARG_VALUE']
 
 interface OpenFile {
   readonly file: DiskFile
@@ -32,7 +34,7 @@ export const file: OutputFactory = (settings, io) => {
   const recreates = settings.boolean('create_if_deleted', true)
   settings.accept('flush_interval', 'stale_cleanup_interval', 'dir_mode', 'file_mode')
   const open = new Map<string, OpenFile>()
-  let isClosed = false
+  const retries = new Retries(timers, troubleLog(io.host, 'a file cannot be written; events wait; trying again', { path: pathText }))
 
   const openAt = async (name: string): Promise<OpenFile> => {
     const known = open.get(name)
@@ -68,18 +70,20 @@ export const file: OutputFactory = (settings, io) => {
     for (const [name, pieces] of texts) {
       const text = overwrites ? pieces[pieces.length - 1] : pieces.join('')
       const bytes = compresses ? gzipSync(text) : Buffer.from(text)
-      for (let waitMs = 250; ; waitMs = Math.min(waitMs * 2, retryMsMax))
-        try {
-          await writeTo(name, bytes)
-          break
-        } catch (error) {
-          if (isClosed) throw error
-          io.logger.error('a file cannot be written; events wait; trying again', {
-            file: name,
-            because: (error as Error).message,
-          })
-          await timers.sleep(waitMs)
-        }
+      const isWritten = await retries.until(() =>
+        writeTo(name, bytes).then(
+          () => true,
+          (error: NodeJS.ErrnoException) => {
+            if (path.isPlain || !wrongNames.includes(error.code)) throw error
+            io.logger.warn('the fields of events make no name of a file; writing them to the file for failures', {
+              because: error.message.slice(0, 500),
+              file: failurePath,
+            })
+            return false
+          },
+        ),
+      )
+      if (!isWritten) await retries.until(() => writeTo(failurePath, bytes))
     }
   }
   const pathFor = (event: Event): string => {
@@ -106,13 +110,11 @@ export const file: OutputFactory = (settings, io) => {
       return (last = last.catch(() => {}).then(() => write(texts)))
     },
     async close() {
-      isClosed = true
+      retries.close()
       await last.catch(() => {})
       for (const { file: one } of open.values()) await one.close()
       open.clear()
     },
-    giveUp() {
-      isClosed = true
-    },
+    giveUp: () => retries.close(),
   }
 }

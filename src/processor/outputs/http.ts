@@ -1,5 +1,7 @@
 import { gzipSync } from 'node:zlib'
 import { writeJson } from '../../text/json.ts'
+import { Retries, troubleLog } from '../../host/retries.ts'
+import type { Refused } from '../dead-letters.ts'
 import { isFields, type Event, type Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import type { Setting } from '../language/ast.ts'
@@ -12,7 +14,6 @@ const contentTypes = {
   form: 'application/x-www-form-urlencoded',
   message: 'text/plain',
 } as const
-const retryMsMax = 60_000
 
 /** Sends each event, or a list of events (`json_batch`), in a request. */
 export const http: OutputFactory = (settings, io) => {
@@ -29,8 +30,8 @@ export const http: OutputFactory = (settings, io) => {
   const contentType = settings.text('content_type', contentTypes[format])
   const headers = settings.texts('headers').map(([name, value]) => [name, new Template(value, io.zones)] as const)
   const compresses = settings.boolean('http_compression', false)
-  const retries = settings.boolean('retry_failed', true)
-  const retriable = new Set(settings.list('retryable_codes', ['429', '500', '502', '503', '504']).map(Number))
+  const repeats = settings.boolean('retry_failed', true)
+  const retriable = new Set(settings.list('retryable_codes', ['408', '429', '500', '502', '503', '504']).map(Number))
   const ignorable = new Set(settings.list('ignorable_codes').map(Number))
   const [user, password] = [settings.text('user'), settings.text('password')]
   const timeoutMs = settings.number('request_timeout', 60) * 1000
@@ -50,7 +51,7 @@ export const http: OutputFactory = (settings, io) => {
     'validate_after_inactivity',
     'codec',
   )
-  let isClosed = false
+  const retries = new Retries(io.host.timers, troubleLog(io.host, 'the server does not accept events; trying again'))
 
   const bodyOf = (events: readonly Event[]): string => {
     const content = (event: Event): Value => (mapping ? mapping(event) : event.fields)
@@ -80,26 +81,27 @@ export const http: OutputFactory = (settings, io) => {
       tls,
     }
     if (!URL.canParse(request.url)) return `${request.url} is not an address`
-    for (let waitMs = 500; ; waitMs = Math.min(waitMs * 2, retryMsMax)) {
+    return retries.until(async () => {
       let because: string
+      let isPassing = true
       try {
         const { status, body } = await io.http.ask(request)
         if ((status >= 200 && status < 300) || ignorable.has(status)) return undefined
         because = `status ${status}: ${body.toString('utf8', 0, 300)}`
-        if (!retriable.has(status) || !retries) return because
+        isPassing = retriable.has(status)
       } catch (error) {
         because = (error as Error).message
-        if (!retries) return because
+        // A field of the event has made a header or the address invalid.
+        isPassing = !String((error as NodeJS.ErrnoException).code).startsWith('ERR_INVALID_')
       }
-      if (isClosed) throw new Error(`stopped before ${request.url} accepted the events: ${because}`)
-      io.logger.warn('the server does not accept events; trying again', { url: request.url, because, waitMs })
-      await io.host.timers.sleep(waitMs)
-    }
+      if (isPassing && repeats) throw new Error(`${request.url}: ${because}`)
+      return because
+    })
   }
   return {
     async write(events) {
       const groups = format === 'json_batch' ? [events] : events.map((event) => [event])
-      const refused: { event: Event; reason: string }[] = []
+      const refused: Refused[] = []
       const work = groups.values()
       const sender = async (): Promise<void> => {
         for (const group of work) {
@@ -108,14 +110,10 @@ export const http: OutputFactory = (settings, io) => {
         }
       }
       await Promise.all(Array.from({ length: Math.min(atATime, groups.length) }, sender))
-      if (refused.length > 0) await io.deadLetters.put(settings.plugin, refused)
+      await io.refused(refused)
     },
-    async close() {
-      isClosed = true
-    },
-    giveUp() {
-      isClosed = true
-    },
+    close: async () => retries.close(),
+    giveUp: () => retries.close(),
   }
 }
 

@@ -1,3 +1,4 @@
+import { markOf } from '../../elastic/document-ids.ts'
 import type { OutputFactory } from '../plugin-io.ts'
 
 /** Sends events to other pipelines of this program. They are accepted when those pipelines have delivered them. */
@@ -10,19 +11,19 @@ export const pipeline: OutputFactory = (settings, io) => {
   given.catch(() => {})
   return {
     async write(events) {
+      // An event that several pipelines receive becomes one document for each of them.
+      const marks = events.map((event) => (event.useId() ? markOf(addresses[0]) : ''))
       const sending = addresses.map(async (address, index) => {
         if (!io.addresses.has(address)) {
-          io.logger.warn(waits ? 'no pipeline has the address; events wait' : 'no pipeline has the address; dropping events', {
-            address,
-          })
-          if (!waits) return
+          const facts = { address, events: events.length }
+          io.logger.warn(waits ? 'no pipeline has the address; events wait' : 'no pipeline has the address; dropping events', facts)
+          if (!waits) return io.dropped(events.length)
         }
         const deliver = await io.addresses.find(address)
         await deliver(
-          events.map((event) => {
+          events.map((event, at) => {
             const copy = event.clone()
-            // An event that several pipelines receive becomes one document for each of them.
-            copy.id = event.id === undefined || index === 0 ? event.id : `${event.id}@${address}`
+            copy.id = event.id === undefined ? undefined : `${event.id}${index === 0 ? marks[at] : `@${address}`}`
             return copy
           }),
         )

@@ -6,6 +6,7 @@
 import { dirname, join } from 'node:path'
 import { readJson, writeJson } from '../../text/json.ts'
 import type { DiskFile, Host, Lock } from '../../host/host.ts'
+import { Retries, troubleLog } from '../../host/retries.ts'
 import { Event, type Fields } from '../event/event.ts'
 import type { FieldReferences } from '../event/field-reference.ts'
 import type { Deliver } from '../deliver.ts'
@@ -42,10 +43,11 @@ const MiB = 1024 * 1024
 const numbersAhead = 1_000_000
 const batchCountMax = 1_000
 const batchBytesMax = 4 * MiB
-const retryMs = 1_000
 
 export class PersistedQueue {
   readonly #options: Required<PersistedQueueOptions>
+  readonly #writeRetries: Retries
+  readonly #readRetries: Retries
   #lock: Lock | undefined
   #queueId = ''
   #number = 0
@@ -67,6 +69,9 @@ export class PersistedQueue {
 
   constructor(options: PersistedQueueOptions) {
     this.#options = { bytesMax: 1024 * MiB, pageBytesMax: 64 * MiB, drains: false, ...options }
+    const { host, folder } = options
+    this.#writeRetries = new Retries(host.timers, troubleLog(host, 'the persisted queue cannot be written; inputs wait', { folder }))
+    this.#readRetries = new Retries(host.timers, troubleLog(host, 'events of the persisted queue were not delivered; trying again'))
   }
   /** The number of bytes that are not delivered yet. */
   get size(): number {
@@ -108,17 +113,12 @@ export class PersistedQueue {
       }
       const puts = this.#puts.splice(0)
       try {
-        await this.#append(puts.flatMap(({ events }) => events))
+        await this.#writeRetries.until(() => this.#append(puts.flatMap(({ events }) => events)))
         wasFull = false
         for (const { done } of puts) done()
         this.#wake()
       } catch (error) {
-        this.#puts.unshift(...puts)
-        host.logger.error('the persisted queue cannot be written; inputs wait; trying again', {
-          folder: this.#options.folder,
-          because: (error as Error).message,
-        })
-        await host.timers.sleep(retryMs)
+        for (const { fail } of puts) fail(error as Error)
       }
     }
     this.#isWriting = false
@@ -166,25 +166,20 @@ export class PersistedQueue {
       event.id = id
       return event
     }
-    while (!this.#isClosed)
-      try {
-        const { texts, position } = await this.#next()
-        if (texts.length === 0) {
-          await new Promise<void>((done) => {
-            this.#wake = done
-            if (this.#isClosed || this.#hasMore()) done()
-          })
-          continue
-        }
-        await deliver(texts.map(make))
-        this.#readPosition = position
-        this.#waitingCount = Math.max(0, this.#waitingCount - texts.length)
-        await this.#savePosition()
-      } catch (error) {
-        if (this.#isClosed) return
-        host.logger.warn('events of the persisted queue were not delivered; trying again', { because: (error as Error).message })
-        await host.timers.sleep(retryMs)
-      }
+    const deliverNext = async (): Promise<void> => {
+      const { texts, position } = await this.#next()
+      if (texts.length === 0)
+        return new Promise<void>((done) => {
+          this.#wake = done
+          if (this.#isClosed || this.#hasMore()) done()
+        })
+      await deliver(texts.map(make))
+      this.#readPosition = position
+      this.#waitingCount = Math.max(0, this.#waitingCount - texts.length)
+      await this.#savePosition()
+    }
+    // Events that were not delivered before the stop stay in the queue.
+    while (!this.#isClosed) await this.#readRetries.until(deliverNext).catch(() => {})
   }
   #hasMore(): boolean {
     return this.size > 0
@@ -223,6 +218,8 @@ export class PersistedQueue {
   async close(): Promise<void> {
     if (this.#isClosed) return
     this.#isClosed = true
+    this.#writeRetries.close()
+    this.#readRetries.close()
     this.#wake()
     await this.#running
     await this.#written

@@ -63,8 +63,12 @@ export class FileInput implements Input {
     this.#included = patterns('prospector.scanner.include_files')
     const [included, excluded] = [patterns('include_lines'), patterns('exclude_lines')]
     if (included.length + excluded.length > 0)
-      this.#isWanted = (text) =>
-        (included.length === 0 || included.some((pattern) => pattern.test(text))) && !excluded.some((pattern) => pattern.test(text))
+      this.#isWanted = (text) => {
+        const matches = (pattern: { test(text: string): boolean }): boolean => pattern.test(text)
+        const isWanted = (included.length === 0 || included.some(matches)) && !excluded.some(matches)
+        if (!isWanted) context.counts.filter()
+        return isWanted
+      }
     this.#encoding = encodingOf(settings)
     this.#messageBytesMax = settings.size('message_max_bytes', settings.size('max_bytes', 10 * 1024 * 1024))
     if (this.#messageBytesMax < 1) settings.fail('message_max_bytes', this.#messageBytesMax, 'a size above 0')
@@ -112,6 +116,9 @@ export class FileInput implements Input {
   #isIncluded(path: string): boolean {
     if (this.#excluded.some((excluded) => excluded.test(path))) return false
     return this.#included.length === 0 || this.#included.some((included) => included.test(path))
+  }
+  get lostSize(): number {
+    return this.#follower.lostSize
   }
   async scan(): Promise<void> {
     const { disk } = this.#context.host

@@ -1,6 +1,7 @@
 /** An input: a source of events. */
 import type { ProcessorContext } from '../processors/processor.ts'
 import type { Host } from '../../host/host.ts'
+import type { Counts } from '../counts.ts'
 import type { ShippedEvent } from '../event.ts'
 import type { Span } from '../outputs/output.ts'
 import type { Registry } from '../registry.ts'
@@ -8,6 +9,7 @@ import type { GeneralShape } from '../shaping.ts'
 
 export interface InputContext extends ProcessorContext {
   readonly host: Host
+  readonly counts: Counts
   readonly registry: Registry
   readonly stdin: AsyncIterable<Uint8Array>
   readonly general: GeneralShape
@@ -23,6 +25,8 @@ export type Activity = 'busy' | 'soon' | 'idle'
 
 export interface Input {
   readonly scanMs: number
+  /** The bytes that disappeared from files before they were read. */
+  readonly lostSize?: number
   /** Looks for files that are new, renamed or deleted. */
   scan(): Promise<void>
   read(ship: Ship, room: { chunk: Buffer }): Promise<Activity>

@@ -1,5 +1,6 @@
 /** Creates the parsers of an input for each file. */
 import type { Logger } from '../../host/host.ts'
+import type { Counts } from '../counts.ts'
 import type { Parser } from '../parser.ts'
 import { container } from '../parsers/container.ts'
 import { multiline } from '../parsers/multiline.ts'
@@ -10,6 +11,7 @@ import { Section, ShipperConfigError } from '../settings.ts'
 interface ParserContext extends SyslogContext {
   readonly bytesMax: number
   readonly logger: Logger
+  readonly counts: Counts
 }
 
 /** Reads `parsers:` of filestream, and `multiline:` and `json:` of the older types. Throws at once if a setting is wrong. */
@@ -45,7 +47,7 @@ function parserOf(name: string, settings: Section, context: ParserContext): Pars
       return ndjson(settings)
     case 'container':
       return container(settings, context.bytesMax, (line) =>
-        context.logger.error('skipping a line that no container runtime has written', { line: line.slice(0, 1_000) }),
+        context.counts.dropLine('no container runtime has written it', { line: line.slice(0, 1_000) }),
       )
     case 'syslog':
       return syslog(settings, context)

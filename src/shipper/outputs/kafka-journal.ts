@@ -4,11 +4,10 @@
  *
  *     {"version":1}
  *     {"file","since","from","to","path","topic","partition","part","keyless","count",
- *      "producerId","producerEpoch","baseSequence","isTaken"?}
+ *      "producerId","producerEpoch","baseSequence","sum"?,"isTaken"?}
  *
- * A line is written before its batch is sent. Each partition has one batch in flight, so a later batch of the same producer proves that
- * Kafka has this one. That matters because a broker recognizes only the last five batches of a producer. The file is not flushed to the
- * device: it survives a crash of the program, but not a power failure.
+ * A line is flushed to the device before its batch is sent. Each partition has one batch in flight, so a later batch of the same producer
+ * proves that Kafka has answered this one. That matters because a broker recognizes only the last five batches of a producer.
  */
 import type { Disk, DiskFile } from '../../host/host.ts'
 import { ShipperConfigError } from '../settings.ts'
@@ -24,6 +23,8 @@ export interface SentBatch extends Span {
   /** This partition received all events without a key. */
   readonly keyless: boolean
   readonly count: number
+  /** The sum of the events' offsets in the file. With other settings or partitions, a batch of the same size has other events. */
+  readonly sum?: number
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -66,33 +67,51 @@ class SentBatches {
 export class KafkaJournal {
   readonly #disk: Disk
   readonly #path: string
-  #file: DiskFile
+  /** Undefined before the first write and after a failed one: the next write replaces the whole file. */
+  #file: DiskFile | undefined
   #size = 0
   readonly #batches = new SentBatches()
+  /** The lines for the next write, which all of them share. */
+  #next: { lines: string[]; written: Promise<void> } | undefined
+  #written: Promise<void> = Promise.resolve()
   #settled: string[] = []
   /** The spans that were settled when the current save of the positions began. The next save includes them. */
   #saving: string[] = []
 
-  private constructor(disk: Disk, file: DiskFile) {
+  private constructor(disk: Disk, path: string) {
     this.#disk = disk
-    this.#path = file.path
-    this.#file = file
+    this.#path = path
   }
-  /** `sent`: batches of earlier processes. */
+  /** `sent`: batches of earlier processes. Needs no free space. */
   static async open(disk: Disk, path: string): Promise<{ journal: KafkaJournal; sent: readonly SentBatch[] }> {
     const found = (await disk.facts(path)) ? read(String(await disk.readFile(path)), path) : []
-    const journal = new KafkaJournal(disk, await disk.open(path, 'create'))
+    const journal = new KafkaJournal(disk, path)
     for (const batch of found) journal.#batches.add(batch)
-    journal.#rewrite()
     return { journal, sent: [...journal.#batches] }
   }
-  /** The line is in the file when this returns. */
-  sending(batch: SentBatch): void {
+  /** Resolves when the line is on the device. */
+  sending(batch: SentBatch): Promise<void> {
     this.#batches.add(batch)
-    const line = Buffer.from(lineOf(batch))
-    if (this.#size + line.length > sizeMax) return this.#rewrite()
-    this.#file.writeSync([line], this.#size)
-    this.#size += line.length
+    if (!this.#next) {
+      const lines: string[] = []
+      this.#next = { lines, written: this.#written.then(() => this.#write(lines)) }
+      this.#written = this.#next.written.catch(() => {})
+    }
+    this.#next.lines.push(lineOf(batch))
+    return this.#next.written
+  }
+  async #write(lines: readonly string[]): Promise<void> {
+    this.#next = undefined
+    const bytes = Buffer.from(lines.join(''))
+    try {
+      if (!this.#file || this.#size + bytes.length > sizeMax) return await this.#rewrite()
+      this.#file.writeSync([bytes], this.#size)
+      this.#size += bytes.length
+      await this.#file.sync()
+    } catch (error) {
+      await this.#closeFile()
+      throw error
+    }
   }
   settled(span: Span): void {
     this.#settled.push(keyOf(span))
@@ -103,35 +122,30 @@ export class KafkaJournal {
     this.#saving = isLast ? [] : this.#settled
     this.#settled = []
   }
-  /** Writes another file, which then replaces this one, because the program may be killed at any moment. */
-  #rewrite(): void {
+  async #rewrite(): Promise<void> {
     const bytes = Buffer.from(head + Array.from(this.#batches, lineOf).join(''))
-    const file = this.#disk.openSync(`${this.#path}.new`, 'create')
-    try {
-      file.writeSync([bytes], 0)
-      file.truncateSync(bytes.length)
-      this.#disk.renameSync(file.path, this.#path)
-    } catch (error) {
-      file.closeSync()
-      throw error
-    }
-    this.#file.closeSync()
-    this.#file = file
+    await this.#closeFile()
+    await this.#disk.replaceFile(this.#path, bytes)
+    this.#file = await this.#disk.open(this.#path, 'write')
     this.#size = bytes.length
   }
+  async #closeFile(): Promise<void> {
+    const file = this.#file
+    this.#file = undefined
+    await file?.close().catch(() => {})
+  }
   async close(): Promise<void> {
-    try {
-      this.#rewrite()
-    } catch {
-      // The old content has more lines, and is still valid.
-    }
-    await this.#file.close()
+    await this.#written
+    // After a failure the old content has more lines, and is still valid.
+    await this.#rewrite().catch(() => {})
+    await this.#closeFile()
   }
 }
 
 function read(text: string, path: string): SentBatch[] {
   const [first, ...lines] = text.split('\n')
-  if (first === '') return []
+  // A power cut may leave zeros of a file that was never flushed.
+  if (/^\0*$/.test(first)) return []
   let found: unknown
   try {
     found = (JSON.parse(first) as { version: unknown }).version

@@ -1,6 +1,8 @@
 import type { Host, TlsOptions } from '../../host/host.ts'
+import { troubleLog } from '../../host/retries.ts'
 import { LumberjackSender } from '../../lumberjack/sender.ts'
 import { EventEncoder } from '../event.ts'
+import { backoffOf } from './backoff.ts'
 import { connectionTlsOf } from './tls.ts'
 import type { OutputFactory } from './output.ts'
 
@@ -15,14 +17,14 @@ export const logstash: OutputFactory = (settings, { host, metadata }) => {
     return { host: name.replace(/^\[|\]$/g, ''), port: Number(port) }
   })
   if (servers.length === 0) settings.fail('hosts', null, 'at least one host:port')
+  const { firstMs, maxMs } = backoffOf(settings)
   const options = {
     host,
     tls,
     compressionLevel: settings.number('compression_level', 3),
     timeoutMs: settings.duration('timeout', 30_000),
-    backoffMs: { first: settings.duration('backoff.init', 1_000), most: settings.duration('backoff.max', 60_000) },
-    onTrouble: (error: Error, server: string) =>
-      host.logger.warn('Logstash does not accept events; trying again', { because: error.message, server }),
+    backoffMs: { first: firstMs, most: maxMs },
+    onTrouble: troubleLog(host, 'Logstash does not accept events; trying again'),
   }
   const windowSize = Math.max(1, settings.number('bulk_max_size', 2048)) || 2048
   const index = settings.text('index')

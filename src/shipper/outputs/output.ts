@@ -1,6 +1,7 @@
 /** The interface of an output, and the services that it receives. */
 import type { Host } from '../../host/host.ts'
 import type { HttpClient } from '../../host/http.ts'
+import type { Counts } from '../counts.ts'
 import type { Fields, ShippedEvent } from '../event.ts'
 import type { Section } from '../settings.ts'
 
@@ -19,7 +20,7 @@ export interface Span {
 export interface Output {
   /** Reads the files that the output left in the data folder. `test config` does not call it. */
   open?(): Promise<void>
-  /** Resolves when the output has stored the events. */
+  /** Resolves when the output has stored the events, or has reported to `counts` those that it never can. */
   write(events: readonly ShippedEvent[], span: Span): Promise<void>
   /**
    * The spans that were being sent when the program ended. They are read again first, with the same limits, so that the output can
@@ -41,5 +42,8 @@ export interface OutputContext {
   readonly dataDir: string
   /** The shipper's part of `@metadata`. */
   readonly metadata: Fields
+  /** `agent` of every event. */
+  readonly agent: Fields
+  readonly counts: Counts
 }
 export type OutputFactory = (settings: Section, context: OutputContext) => Output

@@ -8,8 +8,6 @@ import type { Section } from '../settings.ts'
  * to the same partition, and the next read chooses another one.
  */
 export interface Partitioner {
-  /** Whether each event without a key gets its own partition. */
-  readonly isByEvent: boolean
   /** Returns undefined if the event has no field to choose by. */
   partitionOf(event: ShippedEvent, key: string | null, count: number): number | undefined
   next(count: number, available: readonly number[]): number
@@ -24,7 +22,6 @@ export function partitionerOf(settings: Section, random: Random): Partitioner {
   const reachable = settings.boolean(`partition.${name}.reachable_only`, false)
   let turn = random.below(1024)
   return {
-    isByEvent: fields.length > 0,
     partitionOf: (event, key, count) => {
       if (name !== 'hash') return undefined
       if (fields.length === 0) return key === null ? undefined : (fnv1a([Buffer.from(key)]) & 0x7fffffff) % count

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import { dirname, join } from 'node:path'
-import { readJson } from '../../../text/json.ts'
+import { readJson, writeJson } from '../../../text/json.ts'
+import { markOf } from '../../../elastic/document-ids.ts'
 import type { Event, Fields } from '../../event/event.ts'
 import { Timestamp } from '../../event/timestamp.ts'
 import type { InputFactory } from '../../plugin-io.ts'
@@ -10,8 +11,11 @@ const lookEveryMs = 1_000
 const chunkSize = 4 * 1024 * 1024
 const batchSize = 1_000
 
-/** The position in each file. */
-type Positions = Record<string, number>
+/** The position in each file, and a checksum of its first line. */
+interface Stored {
+  positions: Record<string, number>
+  files: Record<string, string>
+}
 
 /** Reads events that an output has rejected: those of this program (`main.jsonl`), and those of Logstash (`main/1.log`). */
 export const deadLetterQueue: InputFactory = (settings, io, make) => {
@@ -39,7 +43,8 @@ export const deadLetterQueue: InputFactory = (settings, io, make) => {
   const eventOf = (letter: DeadLetter, id: string): Event | undefined => {
     if (startMs !== undefined && (Timestamp.parse(letter.entryTime)?.ms ?? Infinity) < startMs) return undefined
     const event = make({ ...letter.fields, '@metadata': letter.metadata })
-    event.id = id
+    // A file that was moved away has had other letters at the same place.
+    event.id = id + markOf(`${letter.entryTime} ${letter.reason} ${writeJson(letter.fields)}`)
     event.metadata['dead_letter_queue'] = {
       plugin_type: letter.pluginType,
       plugin_id: letter.pluginId,
@@ -63,19 +68,25 @@ export const deadLetterQueue: InputFactory = (settings, io, make) => {
   return {
     keepsPosition: keeps,
     async run(deliver) {
-      const positions: Positions = {}
-      if (keeps && (await disk.facts(positionsPath)))
-        Object.assign(positions, (JSON.parse((await disk.readFile(positionsPath)).toString()) as { positions: Positions }).positions)
+      const stored = keeps && (await disk.facts(positionsPath)) ? (await disk.readFile(positionsPath)).toString() : '{}'
+      const { positions = {}, files: fileIds = {} } = JSON.parse(stored) as Partial<Stored>
       const save = async (): Promise<void> => {
         if (!keeps) return
-        await disk.makeDirectory(dirname(positionsPath))
-        await disk.replaceFile(positionsPath, JSON.stringify({ version: 1, positions }), { durable: false })
+        try {
+          await disk.makeDirectory(dirname(positionsPath))
+          await disk.replaceFile(positionsPath, JSON.stringify({ version: 1, positions, files: fileIds }))
+        } catch (error) {
+          const because = (error as Error).message
+          logger.warn('the position among the dead letters cannot be saved; a restart would read some again', { positionsPath, because })
+        }
       }
       while (!isStopped) {
         let hasRead = false
         const all = await files()
         for (const [index, path] of all.entries()) {
-          const position = positions[path] ?? 0
+          // A new file may have taken the name, and be longer already than the position in the old one.
+          const id = path.endsWith('.jsonl') ? await beginningOf(path) : ''
+          const position = (fileIds[path] ?? id) === id ? (positions[path] ?? 0) : 0
           const { letters, next } = path.endsWith('.jsonl') ? await ownLetters(path, position) : await segmentLetters(path, position)
           for (let from = 0; from < letters.length && !isStopped; from += batchSize) {
             const batch = letters.slice(from, from + batchSize)
@@ -88,6 +99,7 @@ export const deadLetterQueue: InputFactory = (settings, io, make) => {
           if (isStopped) break
           if (next !== position) {
             positions[path] = next
+            if (id !== '') fileIds[path] = id
             hasRead = true
             await save()
           }
@@ -107,6 +119,16 @@ export const deadLetterQueue: InputFactory = (settings, io, make) => {
     },
   }
 
+  async function beginningOf(path: string): Promise<string> {
+    const opened = await disk.open(path, 'read')
+    try {
+      const bytes = Buffer.alloc(4_096)
+      await opened.read(bytes, 0)
+      return markOf(bytes.subarray(0, bytes.includes(10) ? bytes.indexOf(10) : undefined))
+    } finally {
+      await opened.close()
+    }
+  }
   async function ownLetters(path: string, position: number): Promise<{ letters: DeadLetter[]; next: number }> {
     const opened = await disk.open(path, 'read')
     try {

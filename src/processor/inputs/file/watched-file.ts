@@ -1,4 +1,6 @@
 /** Reads one file line by line. Its position advances when the events of its lines are delivered. */
+import { markOf } from '../../../elastic/document-ids.ts'
+import { writeJson } from '../../../text/json.ts'
 import type { Host } from '../../../host/host.ts'
 import type { FollowedFile } from '../../../tailing/followed-file.ts'
 import type { Codec } from '../../codecs/codec-interface.ts'
@@ -104,8 +106,10 @@ export class WatchedFile {
     this.#starts = this.#codec.waiting ? this.#starts.slice(-this.#codec.waiting) : []
   }
   #add(fields: Fields, start: number, index: number, events: Event[]): void {
+    // After a power cut, other lines may stand where the last ones were.
+    const mark = markOf(typeof fields['message'] === 'string' ? fields['message'] : writeJson(fields))
     const event = this.#reading.make(this.#file.state.path, fields)
-    event.id = `${this.#reading.hostName}-${this.#reading.positions.nameOf(this.#file.state)}-${start}${index === 0 ? '' : `-${index}`}`
+    event.id = `${this.#reading.hostName}-${this.#reading.positions.nameOf(this.#file.state)}-${start}${mark}${index === 0 ? '' : `-${index}`}`
     events.push(event)
   }
   /** The end of the delivered lines. Incomplete lines and those that the codec holds are read again after a restart. */

@@ -16,7 +16,12 @@ const sections: Readonly<Record<string, readonly [string, (sum: Sum) => Json]>> 
   store: ['store', (sum) => ({ size_in_bytes: sum(({ documents }) => documents.sizeBytes), reserved_in_bytes: 0 })],
   indexing: [
     'indexing',
-    (sum) => ({ index_total: sum(({ counts }) => counts.indexed), delete_total: sum(({ counts }) => counts.deleted), index_current: 0 }),
+    (sum) => ({
+      index_total: sum(({ counts }) => counts.indexed),
+      index_failed: sum(({ counts }) => counts.failed),
+      delete_total: sum(({ counts }) => counts.deleted),
+      index_current: 0,
+    }),
   ],
   get: [
     'get',
