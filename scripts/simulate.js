@@ -10,6 +10,7 @@ const runs = {
   cluster: async () => (await import('../dist/simulation/kafka-run.js')).runCluster,
   compaction: async () => (await import('../dist/simulation/compaction-run.js')).runCompaction,
   logs: async () => (await import('../dist/simulation/log-run.js')).runLogs,
+  pipeline: async () => (await import('../dist/simulation/pipeline-run.js')).runPipeline,
 }
 const choice = `[${Object.keys(runs).join('|')}]`
 const usage = `Usage: npm run simulate -- ${choice} --seed N [--trace] [--seconds N] [--scenario NAME]

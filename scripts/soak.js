@@ -29,7 +29,7 @@ const extended = ['kafka-reassign', 'kafka-streams', 'zookeeper-ensemble']
 
 const usage = () => `Usage: npm run soak -- RUN --minutes N [--from SEED]
          Runs simulated servers, one seed after the other, until a law is broken. RUN is one of
-         zookeeper, ensemble, kafka, cluster, compaction, logs; without it, all take turns.
+         zookeeper, ensemble, kafka, cluster, compaction, logs, pipeline; without it, all take turns.
        npm run soak -- seeds
          Repeats the long simulated runs that once broke a law (test/simulation/*.soak.test.ts), and sends 20,000 bad requests to each port.
        npm run soak -- servers [FILE...]

@@ -25,6 +25,9 @@ export type FaultKind =
   | 'stumble'
   | 'zombie'
   | 'swap'
+  | OwnKind
+/** Faults that only the run itself can make. */
+type OwnKind = 'diskFills' | 'wrongAnswers' | 'newTopic'
 interface Process {
   readonly machine: Machine
   /** Called after the machine has lost its process, to start it again. */
@@ -44,6 +47,7 @@ interface FaultPlan {
   readonly pauseMs: readonly [number, number]
   /** The duration of a fault, ms. */
   readonly lastsMs: readonly [number, number]
+  readonly own?: Readonly<Record<OwnKind, (victim: Process, lastsMs: number) => Promise<void>>>
 }
 
 export class Faults {
@@ -280,7 +284,7 @@ export class Faults {
         return
       }
       default:
-        kind satisfies never
+        return this.#plan.own?.[kind]({ machine, restart, stop }, lastsMs)
     }
   }
   /** The leader's requests about a failed server are delayed until another server leads. */
