@@ -189,6 +189,8 @@ export interface Network {
    * `room` returns another one. A host may ignore `room` and pass buffers of its own.
    */
   connect(to: { host: string; port: number; timeoutMs?: number; room?: () => Uint8Array; tls?: TlsOptions }): Promise<Connection>
+  /** The certificates that `connect` trusts if `tls` names none, in PEM. Undefined for the well-known authorities. */
+  readonly trustedByDefault?: () => readonly string[]
   /** All addresses of a host name. */
   resolve(host: string): Promise<string[]>
   /** The name that the resolver has for an address, if that name has the address in turn. */

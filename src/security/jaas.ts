@@ -19,7 +19,7 @@ export function parseLoginModules(text: string): LoginModule[] {
   while (!tokens.atEnd) modules.push(moduleIn(tokens))
   return modules
 }
-/** The modules of a file, by the name of their section. */
+/** The modules of a file, by the name of their section. As in Java, an empty section such as `Client {};` counts as missing. */
 export function parseLoginFile(text: string): Map<string, LoginModule[]> {
   const tokens = new Tokens(text)
   const sections = new Map<string, LoginModule[]>()
@@ -33,7 +33,7 @@ export function parseLoginFile(text: string): Map<string, LoginModule[]> {
     if (sections.has(name)) throw new JaasError(`the section ${name} appears twice`)
     sections.set(name, modules)
   }
-  return sections
+  return new Map([...sections].filter(([, modules]) => modules.length > 0))
 }
 
 /** Java replaces `${NAME}` in a file with a property of the JVM, and refuses the file without one. It never becomes a password. */

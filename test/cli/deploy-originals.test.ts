@@ -93,7 +93,7 @@ test('overrides and variables reach the server and the checks as they were', () 
 test.each(['systemd', 'init'] as const)('with %s, secrets stay out of the service, and what the broker refuses is found', (manager) => {
   const cluster = clusterOfNames('a')
   const overrides = ['log.dirs=data', 'num.partitions=many', 'broker.rack=${e:RACK}'].flatMap((each) => ['--override', each])
-  const options = optionsFrom(['-Djavax.net.ssl.trustStore=/t', 'kafka.Kafka', 's', ...overrides], { RACK: 'secret' })
+  const options = optionsFrom(['-Djava.security.properties=/t', 'kafka.Kafka', 's', ...overrides], { RACK: 'secret' })
   const provider = 'config.providers=e\nconfig.providers.e.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider'
   const text = withOverrides(`log.dirs=/wrong\nzookeeper.connect=z\n${provider}`, options.overrides)
   const originals = { kafka: { configFile: '/s', text, user: 'kafka', isRunning: true, options } }
@@ -104,5 +104,5 @@ test.each(['systemd', 'init'] as const)('with %s, secrets stay out of the servic
   expect(script).toMatchObject({ path: '/etc/ottla/kafka.original.sh', mode: 0o640, text: expect.stringContaining('secret') })
   expect(service.text).toContain(`/bin/sh ${script.path} `)
   expect(service.text).not.toContain('secret')
-  expect(settingFaults(services)).toEqual([expect.stringContaining('num.partitions'), expect.stringContaining('javax.net.ssl.trustStore')])
+  expect(settingFaults(services)).toEqual([expect.stringContaining('num.partitions'), expect.stringContaining('java.security.properties')])
 })

@@ -158,7 +158,8 @@ test('variables that only tune a JVM are ignored with a notice, and those that p
   const withLogin = { KAFKA_OPTS: '-Djava.security.auth.login.config=file:/etc/jaas.conf' }
   expect(kafkaEnvironmentNotice(withLogin)).toBeUndefined()
   expect(loginFileIn(withLogin)).toBe('/etc/jaas.conf')
-  expect(() => kafkaEnvironmentNotice({ KAFKA_OPTS: '-Djavax.net.ssl.trustStore=/etc/trust.jks' })).toThrow(UsageError)
+  expect(kafkaEnvironmentNotice({ KAFKA_OPTS: '-Djavax.net.ssl.trustStore=/etc/trust.jks' })).toBeUndefined()
+  expect(() => kafkaEnvironmentNotice({ KAFKA_OPTS: '-Djavax.net.ssl.trustStoreProvider=Other' })).toThrow(UsageError)
 })
 
 test('the JAAS file may be named in every variable that reaches the JVM, and the last flag counts', () => {
@@ -169,7 +170,7 @@ test('the JAAS file may be named in every variable that reaches the JVM, and the
   }
   expect(loginFileIn({ KAFKA_JMX_OPTS: flag('a'), KAFKA_OPTS: `${flag('b')} ${flag('c')}` })).toBe('/etc/c')
   expect(kafkaEnvironmentNotice({ KAFKA_JMX_OPTS: flag('a') })).toBeUndefined()
-  expect(kafkaEnvironmentNotice({ KAFKA_JMX_OPTS: `${flag('a')} -Djavax.net.ssl.keyStore=/etc/jmx.jks` })).toBe(
+  expect(kafkaEnvironmentNotice({ KAFKA_JMX_OPTS: `${flag('a')} -Djava.security.policy=/etc/jmx.policy` })).toBe(
     'the rest of KAFKA_JMX_OPTS: no effect, there is no JVM',
   )
 })

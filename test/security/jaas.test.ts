@@ -27,6 +27,10 @@ KafkaServer {
   ])
 })
 
+test('an empty section counts as missing', () => {
+  expect([...parseLoginFile('KafkaServer { a.Plain required; };\nClient{};').keys()]).toEqual(['KafkaServer'])
+})
+
 test('an error names the missing part, and contains no value', () => {
   for (const [text, words] of [
     ['a.Plain required password="hush"', 'the ; after the options of a.Plain is missing'],

@@ -98,3 +98,11 @@ test("versions and ciphers are known by Java's names", () => {
   expect(ciphersOf(['TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256'])).toEqual({ ciphers: 'ECDHE-ECDSA-AES128-SHA256', only: 'TLSv1.2' })
   expect(() => ciphersOf(['TLS_RSA_WITH_RC4_128_MD5'])).toThrow('RC4')
 })
+
+test('obsolete versions and ciphers may be in a list beside current ones, and misspelled ones may not', () => {
+  expect(versionsOf(['TLSv1.2', 'SSLv3', 'SSLv2Hello'])).toEqual({ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })
+  expect(() => versionsOf(['TLSv1.2', 'TLS1.3'])).toThrow('TLS1.3')
+  const obsolete = ['TLS_DHE_DSS_WITH_AES_256_GCM_SHA384', 'TLS_ECDH_RSA_WITH_AES_128_CBC_SHA', 'SSL_RSA_WITH_3DES_EDE_CBC_SHA']
+  expect(ciphersOf([...obsolete, 'TLS_EMPTY_RENEGOTIATION_INFO_SCSV', 'TLS_AES_128_GCM_SHA256']).ciphers).toBe('TLS_AES_128_GCM_SHA256')
+  expect(() => ciphersOf(['TLS_AES_128_GCM_SHA256', 'TLS_AES_256'])).toThrow('TLS_AES_256 is not')
+})

@@ -10,9 +10,10 @@ import { readBrokerConfig } from '../../kafka/config/broker-settings.ts'
 import { ZooKeeperServer } from '../../zookeeper/server/server.ts'
 import { checkTokenUrls, kafkaEnvironmentNotice, loginFileIn } from '../kafka/kafka-environment.ts'
 import { parseKafkaServerOptions } from '../kafka/kafka-server-options.ts'
+import { withDefaultStores } from '../tool/default-stores.ts'
 import { fail } from '../tool/failure.ts'
+import { brokerFlags, propertiesOfFlags } from '../tool/jvm-variables.ts'
 import { UsageError } from '../tool/usage-error.ts'
-import { propertiesOfFlags } from '../tool/zookeeper-security.ts'
 import { readServerConfig } from '../zookeeper/zookeeper-config-file.ts'
 
 const host = nodeHost({ logger: silentLogger })
@@ -24,9 +25,9 @@ async function tryBroker(args: readonly string[]): Promise<string[]> {
   const { settings } = readBrokerConfig(options.entries, nodeSources())
   checkTokenUrls(process.env, settings.staticTexts)
   kafkaEnvironmentNotice(process.env)
-  await checkStart(host, settings, {
+  await checkStart(withDefaultStores(host, brokerFlags()), settings, {
     loginFile: loginFileIn(process.env),
-    zooKeeperProperties: propertiesOfFlags([process.env['KAFKA_OPTS']]),
+    zooKeeperProperties: propertiesOfFlags(brokerFlags()),
   })
   return (settings.values['log.dirs'] || settings.values['log.dir']).split(',').map((folder) => folder.trim())
 }

@@ -18,6 +18,8 @@ const loginFile = /(["']?)-Djava\.security\.auth\.login\.config==?(?:file:(?:\/\
 
 /** Options for the connection to ZooKeeper, which is protected with them. */
 const zooKeeperOption = /(?:^|\s)(["']?)-Dzookeeper\.(?:sasl|ssl|client\.secure|clientCnxnSocket)\S*\1(?=\s|$)/g
+/** Options for the default key store and trust store. The type of a store is recognised by its content. */
+const storeOption = /(?:^|\s)(["']?)-Djavax\.net\.ssl\.(?:key|trust)Store(?:Password|Type)?=\S*\1(?=\s|$)/g
 /** Other JVM options for protection. They are refused, because the user relies on them. */
 const protective = /-D(java\.security\.[\w.]+|javax\.net\.ssl\.[\w.]+|sun\.security\.[\w.]+)/g
 /** The source of random numbers, logs, and the settings of Kerberos, which is refused where a mechanism or a module asks for it. */
@@ -46,7 +48,7 @@ export function checkTokenUrls(environment: Environment, settings: Iterable<read
 /** Returns one line for all variables without effect. Throws for a variable that must not be ignored. */
 export function kafkaEnvironmentNotice(environment: Environment): string | undefined {
   const unreadIn = (name: string): string =>
-    (environment[name] ?? '').replace(loginFile, '').replace(zooKeeperOption, '').replace(allowedUrls, '').trim()
+    (environment[name] ?? '').replace(loginFile, '').replace(zooKeeperOption, '').replace(storeOption, '').replace(allowedUrls, '').trim()
   // In the other variables such flags protect JMX, which is not there.
   const found = [...unreadIn('KAFKA_OPTS').matchAll(protective)].find(([, name]) => !protectsNothing.test(name))
   if (found)

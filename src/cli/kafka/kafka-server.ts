@@ -8,18 +8,18 @@ import { noticeLines } from '../../kafka/config/notices.ts'
 import { resolveEntries } from '../../kafka/config/placeholders.ts'
 import type { PropertyEntry } from '../../wire/properties.ts'
 import { daemonChild, startDaemon } from '../tool/daemon.ts'
+import { withDefaultStores } from '../tool/default-stores.ts'
 import { explain, fail } from '../tool/failure.ts'
 import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
 import { releaseFreeMemoryRegularly } from '../tool/free-memory.ts'
 import { checkTokenUrls, kafkaEnvironmentNotice, loginFileIn } from './kafka-environment.ts'
 import { kafkaServerUsage, parseKafkaServerOptions } from './kafka-server-options.ts'
-import { brokerVariables } from '../tool/jvm-variables.ts'
+import { brokerFlags, propertiesOfFlags } from '../tool/jvm-variables.ts'
 import { logFolder } from '../tool/log-folder.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import { endWithNpm } from '../tool/npm-shell.ts'
 import { outliveReaders, untilStopped } from '../tool/until-stopped.ts'
 import { versionText } from '../tool/tool.ts'
-import { propertiesOfFlags } from '../tool/zookeeper-security.ts'
 
 const words = { portOption: 'listeners=', folderOption: 'log.dirs=' }
 
@@ -50,10 +50,11 @@ async function main(args: readonly string[]): Promise<void> {
     log.error('the broker ends', { because: failure.message })
     process.exit(1)
   }
-  const broker = await Broker.start(nodeHost({ logger }), settings, {
+  const flags = brokerFlags()
+  const broker = await Broker.start(withDefaultStores(nodeHost({ logger }), flags), settings, {
     onFailure,
     loginFile: loginFileIn(process.env),
-    zooKeeperProperties: propertiesOfFlags(brokerVariables.map((name) => process.env[name])),
+    zooKeeperProperties: propertiesOfFlags(flags),
   }).catch((error: unknown) => {
     // The reason goes to the log of the service and to standard error for the user.
     log.error('the broker did not start', { because: explain(error, words) ?? error })

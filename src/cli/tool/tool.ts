@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url'
 import { silentLogger } from '../../host/logger.ts'
 import { nodeHost } from '../../host/node.ts'
 import type { Host } from '../../host/host.ts'
+import { withDefaultStores } from './default-stores.ts'
+import { toolFlags } from './jvm-variables.ts'
 import { exitWhenWritten } from './exit.ts'
 import { endWithNpm } from './npm-shell.ts'
 import { helpText, OptionError, type OptionSpec } from './options.ts'
@@ -79,7 +81,7 @@ function processIo(): ToolIo {
     })
   endWithNpm()
   return {
-    host: nodeHost({ logger: silentLogger }),
+    host: withDefaultStores(nodeHost({ logger: silentLogger }), toolFlags()),
     input: process.stdin as AsyncIterable<Uint8Array>,
     interactive: process.stdin.isTTY === true,
     out(data) {

@@ -5,23 +5,8 @@ import type { ClientSecurity } from '../../security/client-security.ts'
 import { clientSecurityFrom, type ClientProperties } from '../../zookeeper/security/client-settings.ts'
 import { SecuritySettingError } from '../../zookeeper/security/setting-error.ts'
 import { readPropertiesFile, resolvedSettings } from './properties.ts'
-import { jvmVariables } from './jvm-variables.ts'
+import { propertiesOfFlags, toolFlags } from './jvm-variables.ts'
 import { UsageError } from './usage-error.ts'
-
-/** `-DNAME=VALUE` in variables with JVM flags. The last one counts. Quotation marks may be around all of it or around the value. */
-export function propertiesOfFlags(variables: readonly (string | undefined)[]): Map<string, string> {
-  const found = new Map<string, string>()
-  for (const [, , quoted, name, , inner, plain] of variables
-    .join(' ')
-    .matchAll(/(?:^|\s)(?:(["'])-D(.*?)\1|-D([^\s=]+)=(?:(["'])(.*?)\4|(\S*)))(?=\s|$)/g)) {
-    const at = quoted?.indexOf('=') ?? -1
-    if (quoted === undefined) found.set(name, inner ?? plain)
-    else if (at > 0) found.set(quoted.slice(0, at), quoted.slice(at + 1))
-  }
-  return found
-}
-const flags = (): Map<string, string> =>
-  propertiesOfFlags(jvmVariables('KAFKA_OPTS', 'CLIENT_JVMFLAGS', 'JVMFLAGS').map((name) => process.env[name]))
 
 interface SettingsFile {
   readonly path: string | undefined
@@ -30,7 +15,7 @@ interface SettingsFile {
 }
 /** Undefined for clear text without a login. Settings in the file win over flags. Throws a UsageError. */
 export function zooKeeperSecurity(host: Pick<Host, 'disk' | 'random'>, file?: SettingsFile): ClientSecurity | undefined {
-  const properties: Map<string, string> = flags()
+  const properties = propertiesOfFlags(toolFlags())
   if (file?.path !== undefined) {
     // Kafka's tool for ACLs also takes the names that a broker's authorizer has for them.
     const said = new Map(

@@ -7,6 +7,8 @@ import { silentLogger } from '../../host/logger.ts'
 import { nodeHost } from '../../host/node.ts'
 import { exitWhenWritten } from '../tool/exit.ts'
 import { endWithNpm } from '../tool/npm-shell.ts'
+import { withDefaultStores } from '../tool/default-stores.ts'
+import { toolFlags } from '../tool/jvm-variables.ts'
 import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
 import { usageLines } from './zk-cli/commands.ts'
 import { complete } from './zk-cli/completion.ts'
@@ -77,7 +79,7 @@ async function main(args: readonly string[]): Promise<number> {
   endWithNpm()
   const terminal = options.command.length === 0 && process.stdin.isTTY && process.stdout.isTTY
   let show = out
-  const host = nodeHost({ logger: silentLogger })
+  const host = withDefaultStores(nodeHost({ logger: silentLogger }), toolFlags())
   const shell = new Shell(host, {
     connect: options.server,
     timeoutMs: options.timeoutMs,

@@ -129,7 +129,9 @@ export class Broker {
 export async function checkStart(host: Host, settings: BrokerSettings, { loginFile, zooKeeperProperties }: BrokerOptions): Promise<void> {
   zooKeeperConnection(host, { settings, loginFile, properties: zooKeeperProperties })
   const file = loginFile === undefined ? undefined : await loginFileAt(host, loginFile)
-  new BrokerLogins(host, { settings, credentials: { of: async () => undefined }, file, stopped: AbortSignal.abort() }).amongBrokers()
+  const logins = new BrokerLogins(host, { settings, credentials: { of: async () => undefined }, file, stopped: AbortSignal.abort() })
+  const { interBroker, controlPlane = interBroker } = endpointsOf(settings.values)
+  for (const listener of [interBroker, controlPlane]) logins.amongBrokers(listener)
 }
 
 async function startRooms(
@@ -195,7 +197,8 @@ async function startRooms(
     tokens,
     file: options.loginFile === undefined ? undefined : await loginFileAt(host, options.loginFile),
   })
-  const security = logins.amongBrokers()
+  const { interBroker, controlPlane = interBroker } = endpointsOf(values)
+  const [security, controlSecurity] = [logins.amongBrokers(interBroker), logins.amongBrokers(controlPlane)]
   const quotaWindow = { windowCount: values['quota.window.num'], windowMs: values['quota.window.size.seconds'] * 1_000 }
   const quotas = new ClientQuotas({
     ...host,
@@ -299,8 +302,8 @@ async function startRooms(
     }),
   })
   const protocol = interBrokerProtocol(values['inter.broker.protocol.version'])
-  const amongBrokers = { brokerId, interBrokerListener: endpoints.interBroker, security, timeoutMs: values['controller.socket.timeout.ms'] }
-  const otherBrokers = new RemoteChannel(host, { ...amongBrokers, zookeeper, protocol })
+  const ofController = { brokerId, listener: controlPlane, security: controlSecurity, timeoutMs: values['controller.socket.timeout.ms'] }
+  const otherBrokers = new RemoteChannel(host, { ...ofController, zookeeper, protocol })
   let uncleanElections = 0
   const controller = new Controller(host, {
     onLeaders: (changes) => {
@@ -315,7 +318,7 @@ async function startRooms(
     epochObeyed: () => replicas.controllerEpoch,
     receivedState: (topic, topicId, index) => (metadata.topic(topic)?.topicId === topicId ? metadata.partition(topic, index) : undefined),
   })
-  const controllerLink = new ControllerLink(host, { ...amongBrokers, controller, metadata })
+  const controllerLink = new ControllerLink(host, { ...ofController, controller, metadata })
   undo.push(() => {
     controllerLink.close()
     otherBrokers.close()

@@ -17,7 +17,8 @@ interface ControllerLinkOptions {
   controller: Controller
   /** Names the controller and its address. ZooKeeper is not asked: a shutdown must not wait while it is unreachable. */
   metadata: Pick<MetadataCache, 'controllerId' | 'brokers' | 'onChange'>
-  interBrokerListener: string
+  /** `control.plane.listener.name`, or else the listener that brokers use among themselves. */
+  listener: string
   timeoutMs: number
   security?: ClientSecurity
 }
@@ -118,12 +119,12 @@ export class ControllerLink {
     open.giveUp()
   }
   async #dial(controllerId: number): Promise<KafkaConnection> {
-    const { brokerId, metadata, interBrokerListener, timeoutMs } = this.#options
-    const to = metadata.brokers.get(controllerId)?.endpoints.get(interBrokerListener)
+    const { brokerId, metadata, listener, timeoutMs } = this.#options
+    const to = metadata.brokers.get(controllerId)?.endpoints.get(listener)
     if (!to)
       throw new ConnectionError(
-        `the controller, broker ${controllerId}, is not in the metadata or has no listener ${interBrokerListener} ` +
-          '(inter.broker.listener.name)',
+        `the controller, broker ${controllerId}, is not in the metadata or has no listener ${listener} ` +
+          '(inter.broker.listener.name, control.plane.listener.name)',
       )
     return KafkaConnection.open({
       host: this.#host,

@@ -13,7 +13,7 @@ export class OwnEndpoints {
   readonly #listeners: Listeners
   #wanted: Endpoints
   #bound: readonly ListenerAddress[] = []
-  /** This machine's names, the preferred one first. They are looked up for the first listener with TLS that needs one. */
+  /** This machine's names, the preferred one first. They are looked up when a listener first needs one. */
   #machineNames: readonly string[] | undefined
   /** Changes are applied one after the other. */
   #changes: Promise<void> = Promise.resolve()
@@ -49,9 +49,11 @@ export class OwnEndpoints {
   }
   /** The endpoints of the registration. A listener on all interfaces is registered with a name of this machine. */
   get registered(): Endpoint[] {
-    return (this.#wanted.advertised ?? this.#bound).map(({ listener, host, port }) => ({
+    const { advertised } = this.#wanted
+    const machineName = (advertised && this.#machineNames?.[0]) ?? this.#host.network.hostName()
+    return (advertised ?? this.#bound).map(({ listener, host, port }) => ({
       listener,
-      host: isOnAllInterfaces({ host }) ? (this.#certifiedName(listener) ?? this.#host.network.hostName()) : host,
+      host: isOnAllInterfaces({ host }) ? (this.#certifiedName(listener) ?? machineName) : host,
       port: port || (this.#bound.find((address) => address.listener === listener)?.port ?? 0),
     }))
   }
@@ -59,9 +61,13 @@ export class OwnEndpoints {
     const certificate = this.#listeners.certificateOf(listener)
     return certificate && this.#machineNames?.find((name) => isForHost(certificate, name))
   }
-  /** Apache's broker registers the canonical name, so certificates are made for it. The look-up can take seconds without a name server. */
-  async #findMachineNames({ listeners, advertised = listeners }: Endpoints): Promise<void> {
-    if (this.#machineNames || !advertised.some((each) => isOnAllInterfaces(each) && this.#listeners.certificateOf(each.listener))) return
+  /**
+   * Apache's broker registers the canonical name, so certificates are made for it. The look-up can take seconds without a name server:
+   * a listener in clear text needs it only if `advertised.listeners` asks for this machine's name.
+   */
+  async #findMachineNames({ listeners, advertised }: Endpoints): Promise<void> {
+    const named = advertised ?? listeners.filter(({ listener }) => this.#listeners.certificateOf(listener))
+    if (this.#machineNames || !named.some(isOnAllInterfaces)) return
     const { network } = this.#host
     const name = network.hostName()
     const [address] = await network.resolve(name).catch((): string[] => [])

@@ -19,7 +19,8 @@ interface RemoteChannelOptions {
   /** This broker's id, which is also the client id of the requests. */
   brokerId: number
   zookeeper: Pick<KafkaZooKeeper, 'broker'>
-  interBrokerListener: string
+  /** `control.plane.listener.name`, or else the listener that brokers use among themselves. */
+  listener: string
   protocol: InterBrokerProtocol
   security?: ClientSecurity
   /** `controller.socket.timeout.ms` */
@@ -74,13 +75,13 @@ export class RemoteChannel implements BrokerChannels {
   }
 
   async #open(brokerId: number): Promise<KafkaConnection> {
-    const { zookeeper, interBrokerListener, timeoutMs, brokerId: own } = this.#options
+    const { zookeeper, listener, timeoutMs, brokerId: own } = this.#options
     const known = await zookeeper.broker(brokerId)
     if (!known) throw new Error(`broker ${brokerId} is not registered`)
-    const endpoint = known.registration.endpoints.find(({ listener }) => listener === interBrokerListener)
+    const endpoint = known.registration.endpoints.find((each) => each.listener === listener)
     if (!endpoint)
       throw new Error(
-        `broker ${brokerId} has no listener ${interBrokerListener}, which brokers use among themselves (inter.broker.listener.name)`,
+        `broker ${brokerId} has no listener ${listener}, which the controller uses (inter.broker.listener.name, control.plane.listener.name)`,
       )
     return KafkaConnection.open({
       host: this.#host,

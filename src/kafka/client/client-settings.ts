@@ -19,7 +19,9 @@ export function securityFrom(
   if (protocol === 'PLAINTEXT') return undefined
   if (!['SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].includes(protocol))
     throw new LoginSettingError(`security.protocol=${protocol} is unknown: use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL`)
-  const tls = protocol.endsWith('SSL') ? tlsFrom({ side: 'client', textOf: (key) => settings.get(key) ?? null, readFile }) : undefined
+  const tls = protocol.endsWith('SSL')
+    ? tlsFrom({ side: 'client', textOf: (key) => settings.get(key) ?? null, readFile, trustedByDefault: host.network.trustedByDefault })
+    : undefined
   if (protocol === 'SSL') return { tls, login: undefined }
   const mechanism = settings.get('sasl.mechanism') || 'GSSAPI'
   if (!saslMechanisms.includes(mechanism))

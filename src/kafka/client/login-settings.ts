@@ -48,7 +48,7 @@ export function moduleFor(
   const fits = ({ className }: LoginModule): boolean => className.split('.').at(-1) === wanted.split('.').at(-1)
   if (text === null) {
     const section = sections.find((name) => file?.sections.has(name))
-    return section === undefined ? undefined : file!.sections.get(section)!.find(fits)
+    return section === undefined ? undefined : joined(file!.sections.get(section)!, fits)
   }
   let modules: LoginModule[]
   try {
@@ -60,6 +60,18 @@ export function moduleFor(
   if (modules.length !== 1) throw new LoginSettingError(`${key} has ${modules.length} login modules; it needs exactly one`)
   if (!fits(modules[0])) throw new LoginSettingError(`${key} has the login module ${modules[0].className}; ${mechanism} needs ${wanted}`)
   return modules[0]
+}
+
+/**
+ * Java runs all modules of a section. So the options of those that fit add up, and the first one with an option counts. Without a user of
+ * their own, they log in as the user of another module.
+ */
+function joined(section: readonly LoginModule[], fits: (module: LoginModule) => boolean): LoginModule | undefined {
+  const fitting = section.filter(fits)
+  if (fitting.length === 0) return undefined
+  const other = section.find(({ options }) => options.has('username'))?.options ?? []
+  const login = [...other].filter(([key]) => key === 'username' || key === 'password')
+  return { className: fitting[0].className, options: new Map([...login, ...fitting.toReversed().flatMap(({ options }) => [...options])]) }
 }
 
 /** The passwords of PLAIN: options `user_NAME="PASSWORD"`. */

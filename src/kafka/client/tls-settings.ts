@@ -10,10 +10,12 @@ interface TlsSettingsOptions {
   /** The text of a setting; null or '' if it is not set. */
   readonly textOf: (key: string) => string | null
   readonly readFile: (path: string) => Buffer
+  /** Stands in for a trust store that the settings do not name. */
+  readonly trustedByDefault?: () => readonly string[]
 }
 
 /** Throws a LoginSettingError that names the setting or file. */
-export function tlsFrom({ side, textOf, readFile }: TlsSettingsOptions): TlsOptions {
+export function tlsFrom({ side, textOf, readFile, trustedByDefault }: TlsSettingsOptions): TlsOptions {
   const text = (key: string): string | null => textOf(key)?.trim() || null
   const list = (key: string): string[] => (text(key) ?? '').split(',').flatMap((item) => item.trim() || [])
   const reading = <T>(what: string, read: () => T): T => {
@@ -43,7 +45,7 @@ export function tlsFrom({ side, textOf, readFile }: TlsSettingsOptions): TlsOpti
       readIdentity(identity.read(), { password: text('ssl.keystore.password'), keyPassword: text('ssl.key.password') ?? undefined }),
     )
   const clientAuth = side === 'server' ? (text('ssl.client.auth') ?? 'none').toLowerCase() : 'none'
-  if (clientAuth !== 'none' && !trust)
+  if (clientAuth !== 'none' && !trust && !trustedByDefault)
     throw new LoginSettingError(
       `ssl.client.auth=${clientAuth} needs ssl.truststore.location: the certificates that may sign those of clients`,
     )
@@ -55,7 +57,9 @@ export function tlsFrom({ side, textOf, readFile }: TlsSettingsOptions): TlsOpti
     ...ciphers,
     key: own?.key,
     chain: own?.chain,
-    trusted: trust && reading(trust.what, () => readTrusted(trust.read(), { password: text('ssl.truststore.password') })),
+    trusted: trust
+      ? reading(trust.what, () => readTrusted(trust.read(), { password: text('ssl.truststore.password') }))
+      : trustedByDefault?.(),
     clientCertificate: clientAuth === 'required' || clientAuth === 'requested' ? clientAuth : 'none',
     checksName: algorithm === null || algorithm.trim() !== '',
   }

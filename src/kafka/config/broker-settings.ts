@@ -146,7 +146,7 @@ export class BrokerSettings {
     if (this.#values['authorizer.class.name'] === '') return undefined
     const users = this.#static.get('super.users') ?? ''
     return {
-      superUsers: new Set(users.split(';').map((user) => user.trim())),
+      superUsers: new Set(users.split(';').flatMap((user) => user.trim() || [])),
       allowedWithoutAcl: this.#static.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true',
     }
   }

@@ -88,11 +88,16 @@ function* listeners(config: BrokerConfig): Iterable<Broken> {
         'choose one with inter.broker.listener.name',
     }
   }
+  const key = 'control.plane.listener.name'
+  const controlPlane = config[key]?.toUpperCase()
+  if (controlPlane === between) yield { key, reason: `${between} is the brokers' listener: choose another one, or remove the line` }
+  else if (controlPlane && !reported.has(controlPlane))
+    yield { key, reason: `${advertised ? 'advertised.listeners' : 'listeners'} has no listener ${controlPlane}` }
 }
 
 /** Mechanisms can differ from listener to listener, so these rules need more than the general values. */
 export function* checkLogins(settings: { readonly values: BrokerConfig; ofListener(listener: string): BrokerConfig }): Iterable<Broken> {
-  const { listeners, interBroker } = endpointsOf(settings.values)
+  const { listeners, interBroker, controlPlane } = endpointsOf(settings.values)
   for (const { listener } of listeners) {
     if (!protocolOf(settings.values, listener).startsWith('SASL_')) continue
     const own = settings.ofListener(listener)
@@ -105,7 +110,7 @@ export function* checkLogins(settings: { readonly values: BrokerConfig; ofListen
         unsupported: true,
       }
     const between = own['sasl.mechanism.inter.broker.protocol']
-    if (listener === interBroker && !enabled.includes(between))
+    if ((listener === interBroker || listener === controlPlane) && !enabled.includes(between))
       yield {
         key: 'sasl.mechanism.inter.broker.protocol',
         reason: `brokers log in to the listener ${listener} with ${between}, which is not in its sasl.enabled.mechanisms (${enabled.join(',')})`,

@@ -54,8 +54,10 @@ export interface Endpoints {
   listeners: readonly Endpoint[]
   /** Undefined without `advertised.listeners`. A client then gets the address that it has connected to. */
   advertised: readonly Endpoint[] | undefined
-  /** The listener that brokers and controller use. */
+  /** The listener that brokers use among themselves. */
   interBroker: string
+  /** The listener for connections from and to the controller. Undefined if that is the brokers' listener. */
+  controlPlane: string | undefined
 }
 
 export function endpointsOf(config: {
@@ -63,6 +65,7 @@ export function endpointsOf(config: {
   readonly 'advertised.listeners': string | null
   readonly 'inter.broker.listener.name': string | null
   readonly 'security.inter.broker.protocol': string
+  readonly 'control.plane.listener.name': string | null
 }): Endpoints {
   const read = (value: string): Endpoint[] => {
     const endpoints = parseEndpoints(value)
@@ -74,5 +77,6 @@ export function endpointsOf(config: {
     listeners: read(config.listeners),
     advertised: advertised === null || advertised === '' ? undefined : read(advertised),
     interBroker: (config['inter.broker.listener.name'] ?? config['security.inter.broker.protocol']).toUpperCase(),
+    controlPlane: config['control.plane.listener.name']?.toUpperCase() || undefined,
   }
 }

@@ -33,12 +33,21 @@ export function refuseProtective(entry: PropertyEntry, textOf: TextOf): { refusa
   const found = patterns.find(({ pattern }) => pattern.test(key))
   if (found) return { refusal: refusal(found.why), part: found.part }
   const meant = protectingKeyNear(key)
-  if (meant === undefined) return undefined
+  if (meant === undefined || repeats(entry, meant, textOf(meant))) return undefined
   const misspelled = refusal(`Kafka 3.9 has no such key; did you mean ${meant}? That one protects the broker: correct the key or remove it`)
   if (meant === 'zookeeper.set.acl') return { refusal: misspelled, part: undefined }
   const part = brokerDefinition(meant)?.part ?? (meant === 'authorizer.class.name' ? 'authorizer' : 'clients')
   // The misspelled key may be the one that switches the protection on.
   return { refusal: misspelled, part: isAskedFor(part, (name) => (name === meant ? value : textOf(name))) ? undefined : part }
+}
+
+/**
+ * Whether a near miss asks for no more than the real key says: Bitnami's image writes `tls.client.auth` beside `ssl.client.auth`. Lists of
+ * listeners are compared by their names. A key with the prefix of a listener may mean more than the general one.
+ */
+function repeats({ key, value }: PropertyEntry, meant: string, real: string | undefined): boolean {
+  const essenceOf = (text: string): string => (meant === 'listeners' ? text.replace(/:\/\/[^,]*|\s/g, '') : text.trim())
+  return real !== undefined && key.split('.').length <= meant.split('.').length && essenceOf(value) === essenceOf(real)
 }
 
 /**

@@ -42,6 +42,9 @@ export function readStaticEntries(written: Iterable<PropertyEntry>, sources: Pro
   return read
 }
 
+/** A listener can override these keys, or not use them. `checkLogins` refuses the mechanisms that are in force. */
+const namesMechanisms = /^sasl\.(enabled\.mechanisms|mechanism\.inter\.broker\.protocol)$/
+
 function judge(
   entry: PropertyEntry,
   unresolved: ConfigRefusal | undefined,
@@ -55,7 +58,7 @@ function judge(
   if (refusal?.kind === 'invalid') return { refusal }
   const part = definition?.part ?? protective?.part
   if (part !== undefined && !isAskedFor(part, textOf)) return { notice: noticeOf(entry, 'idle', idleReasons[part]) }
-  if (refusal) return { refusal }
+  if (refusal && !namesMechanisms.test(entry.key)) return { refusal }
   if (definition === undefined) return { notice: noticeOfUnknown(entry) }
   if (definition.standing.kind === 'ignored') return { notice: noticeOf(entry, 'ignored', definition.standing.why) }
   if (unresolved) return { refusal: unresolved }

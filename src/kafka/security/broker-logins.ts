@@ -38,7 +38,8 @@ export class BrokerLogins {
   readonly #host: Host
   readonly #options: BrokerLoginsOptions
   readonly #protocols = new Map<string, SecurityProtocol>()
-  #amongBrokers: { tls: TlsOptions | undefined; login: ClientSecurity['login'] } | undefined
+  /** By listener. Its users keep the object, so that a renewal reaches them. */
+  readonly #amongBrokers = new Map<string, { tls: TlsOptions | undefined; login: ClientSecurity['login'] }>()
   #secret: Buffer | undefined
   /** By listener and mechanism: the settings of a mechanism are read once. */
   readonly #modules = new Map<string, LoginModule | undefined>()
@@ -56,7 +57,7 @@ export class BrokerLogins {
         this.#warnOfEnd(listener, tls)
       }
       for (const mechanism of this.mechanismsOf(listener)) {
-        if (mechanism === 'PLAIN' && !this.#moduleOf(listener, mechanism)) throw this.#missing(listener, mechanism)
+        if (mechanism === 'PLAIN' && !this.#moduleOf(listener, mechanism)) this.#lacksUsers(listener)
         if (mechanism === 'OAUTHBEARER') this.#tokenCheckOf(listener)
       }
     }
@@ -73,7 +74,8 @@ export class BrokerLogins {
   /** Keys and certificates of a listener. Undefined without TLS. Throws a LoginSettingError if they cannot be used. */
   tlsOf(listener: string, settings = this.#options.settings): TlsOptions | undefined {
     const tls = listenerTls(this.#host, { settings, listener, protocol: this.protocolOf(listener), side: 'server' })
-    if (tls && listener === endpointsOf(settings.values).interBroker) checkOwnCertificate(listener, tls, this.#host.clock.now())
+    const { interBroker, controlPlane } = endpointsOf(settings.values)
+    if (tls && (listener === interBroker || listener === controlPlane)) checkOwnCertificate(listener, tls, this.#host.clock.now())
     return tls
   }
   /**
@@ -132,7 +134,7 @@ export class BrokerLogins {
     if (mechanism === 'PLAIN') {
       const module = this.#moduleOf(listener, mechanism)
       const users = module && usersIn(module)
-      return users && plainServer((user) => users.get(user))
+      return plainServer((user) => users?.get(user))
     }
     if (mechanism === 'OAUTHBEARER') return oauthServer(this.#tokenCheckOf(listener))
     const scram = scramMechanism(mechanism)
@@ -146,29 +148,33 @@ export class BrokerLogins {
     })
   }
 
-  /** How this broker protects its connections to the others. Throws a LoginSettingError if it needs a login and has none. */
-  amongBrokers(): ClientSecurity | undefined {
-    const { settings } = this.#options
-    const { interBroker } = endpointsOf(settings.values)
-    const tls = listenerTls(this.#host, { settings, listener: interBroker, protocol: this.protocolOf(interBroker), side: 'client' })
-    if (!this.needsLogin(interBroker)) return (this.#amongBrokers = tls && { tls, login: undefined })
-    const mechanism = settings.ofListener(interBroker)['sasl.mechanism.inter.broker.protocol']
-    const module = this.#moduleOf(interBroker, mechanism)
-    if (!module) throw this.#missing(interBroker, mechanism)
-    const login = loginFrom(mechanism, module, {
-      where: `the login of this broker (${settings.loginOf(interBroker, mechanism).key} or the JAAS file)`,
-      textOf: (key) => settings.mechanismText(interBroker, mechanism, key),
-      host: this.#host,
-    })
-    return (this.#amongBrokers = { tls, login })
+  /** How this broker protects its connections to this listener of the others. Throws a LoginSettingError if a login is missing. */
+  amongBrokers(listener: string): ClientSecurity | undefined {
+    if (this.protocolOf(listener) === 'PLAINTEXT') return undefined
+    if (!this.#amongBrokers.has(listener)) {
+      const { settings } = this.#options
+      const tls = listenerTls(this.#host, { settings, listener, protocol: this.protocolOf(listener), side: 'client' })
+      this.#amongBrokers.set(listener, { tls, login: this.needsLogin(listener) ? this.#ownLoginAt(listener) : undefined })
+    }
+    return this.#amongBrokers.get(listener)
   }
-  /** Lets later connections to other brokers use the new certificates, if they are those of the brokers' own listener. */
+  /** Lets later connections to this listener of other brokers use the new certificates. */
   renewAmongBrokers(listener: string, { key, chain, trusted }: TlsOptions): void {
-    const security = this.#amongBrokers
-    if (security?.tls && listener === endpointsOf(this.#options.settings.values).interBroker)
-      security.tls = { ...security.tls, key, chain, trusted }
+    const security = this.#amongBrokers.get(listener)
+    if (security?.tls) security.tls = { ...security.tls, key, chain, trusted }
   }
 
+  #ownLoginAt(listener: string): ClientSecurity['login'] {
+    const { settings } = this.#options
+    const mechanism = settings.ofListener(listener)['sasl.mechanism.inter.broker.protocol']
+    const module = this.#moduleOf(listener, mechanism)
+    if (!module) throw this.#missing(listener, mechanism)
+    return loginFrom(mechanism, module, {
+      where: `the login of this broker (${settings.loginOf(listener, mechanism).key} or the JAAS file)`,
+      textOf: (key) => settings.mechanismText(listener, mechanism, key),
+      host: this.#host,
+    })
+  }
   #warnOfEnd(listener: string, tls: TlsOptions): void {
     const near = nearEndOf(tls, this.#host.clock.now())
     if (!near) return
@@ -197,10 +203,16 @@ export class BrokerLogins {
     const name = `${listener} ${mechanism}`
     if (!this.#modules.has(name)) {
       const { settings, file } = this.#options
-      const sections = [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer']
-      this.#modules.set(name, moduleFor(mechanism, { ...settings.loginOf(listener, mechanism), file, sections }))
+      this.#modules.set(name, moduleFor(mechanism, { ...settings.loginOf(listener, mechanism), file, sections: sectionsOf(listener) }))
     }
     return this.#modules.get(name)
+  }
+  /** Images enable every mechanism, and write modules only for those in use. Apache's broker needs no more than the section. */
+  #lacksUsers(listener: string): void {
+    const missing = this.#missing(listener, 'PLAIN')
+    const hasSection = sectionsOf(listener).some((name) => this.#options.file?.sections.has(name))
+    if (!hasSection || this.mechanismsOf(listener).length === 1) throw missing
+    this.#host.logger.named('kafka.security').warn(`every login with PLAIN is refused, because ${missing.message}`)
   }
   #missing(listener: string, mechanism: string): LoginSettingError {
     const { settings, file } = this.#options
@@ -211,3 +223,5 @@ export class BrokerLogins {
     )
   }
 }
+
+const sectionsOf = (listener: string): string[] => [`${listener.toLowerCase()}.KafkaServer`, 'KafkaServer']

@@ -6,7 +6,7 @@ import { endpointsOf, protocolOf, type SecurityProtocol } from '../config/endpoi
 
 /** Undefined for a listener without TLS. Throws a LoginSettingError for settings that cannot be used. */
 export function listenerTls(
-  { disk }: Pick<Host, 'disk'>,
+  { disk, network }: Pick<Host, 'disk' | 'network'>,
   {
     settings,
     listener,
@@ -20,6 +20,7 @@ export function listenerTls(
     // Clients that log in with a password need no certificate, unless the listener's own settings require it.
     textOf: (key) => settings.listenerText(listener, key, { onlyOwn: key === 'ssl.client.auth' && protocol === 'SASL_SSL' }),
     readFile: (path) => disk.readFileSync(path),
+    trustedByDefault: network.trustedByDefault,
   })
 }
 

@@ -30,7 +30,10 @@ export function tokenCheck(host: Host, options: TokenCheckOptions): TokenCheck {
   const { listener, settings, module } = options
   const className = settings['sasl.server.callback.handler.class'] ?? ''
   const url = settings['sasl.oauthbearer.jwks.endpoint.url']
-  if (className.endsWith('.OAuthBearerValidatorCallbackHandler') || (url !== null && className === ''))
+  if (
+    className.endsWith('.OAuthBearerValidatorCallbackHandler') ||
+    (url !== null && !className.endsWith('.OAuthBearerUnsecuredValidatorCallbackHandler'))
+  )
     return signedTokens(host, url, options)
   host.logger.named('kafka.security').warn('this listener accepts unsigned tokens, in which every client chooses its name', {
     listener,

@@ -43,7 +43,7 @@ function modulesIn({ path, sections }: LoginFile, section: string): LoginModule[
   if (!modules) return undefined
   const usable = modules.filter(({ className }) => passwordModules.test(className))
   if (usable.length > 0) return usable
-  const found = modules.length === 0 ? 'nothing' : modules.map(({ className }) => className).join(', ')
+  const found = modules.map(({ className }) => className).join(', ')
   throw new SecuritySettingError(
     `the section ${section} of ${path} has ${found}; org.apache.zookeeper.server.auth.DigestLoginModule is supported, as are Kafka's ` +
       'PlainLoginModule and ScramLoginModule, and Kerberos is not',

@@ -83,7 +83,7 @@ test.each([
 
 test("an advertised listener without a host and with port 0 has the machine's name and the bound port", async () => {
   onMachine('one.example')
-  expect(await hostsOf({ 'listeners': 'A://127.0.0.1:0', 'advertised.listeners': 'A://:0' }, ['one.example'])).toEqual({
+  expect(await hostsOf({ 'listeners': 'A://127.0.0.1:0', 'advertised.listeners': 'A://:0' })).toEqual({
     client: 'one.example',
     registered: 'one.example',
   })

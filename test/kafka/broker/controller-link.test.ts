@@ -25,7 +25,7 @@ function linkAmong(brokers: readonly FakeBroker[]): { link: ControllerLink; rule
     brokerId: 9,
     controller: { isActive: false } as Controller,
     metadata,
-    interBrokerListener: 'PLAINTEXT',
+    listener: 'PLAINTEXT',
     timeoutMs: 20_000,
   })
   return { link, ruledBy }

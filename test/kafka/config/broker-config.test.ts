@@ -136,6 +136,7 @@ test('an authorizer needs users that can be read', () => {
   expect(messages(`${withAcls}allow.everyone.if.no.acl.found=yes`)[0]).toContain('either true or false')
   const { authorizer } = settings(`${withAcls}super.users=User:CN=b,O=c; User:a\nallow.everyone.if.no.acl.found=true`)
   expect(authorizer).toEqual({ superUsers: new Set(['User:CN=b,O=c', 'User:a']), allowedWithoutAcl: true })
+  expect(settings(`${withAcls}super.users=User:a;`).authorizer?.superUsers).toEqual(new Set(['User:a']))
   expect(settings('super.users=User:a').authorizer).toBeUndefined()
 })
 
@@ -152,6 +153,24 @@ test.each([
 ])('a listener with logins and %j is refused', (text, words) => {
   expect(messages(withLogins + text).join('\n')).toContain(words)
   expect(messages(withLogins + text).join('\n')).not.toContain('hush')
+})
+
+test("a mechanism that no listener uses is not refused, and neither is Apache's own class for PLAIN", () => {
+  const text = `listeners=PLAINTEXT://:9092,SASL_PLAINTEXT://:9093
+sasl.enabled.mechanisms=GSSAPI
+sasl.mechanism.inter.broker.protocol=GSSAPI
+listener.name.sasl_plaintext.plain.sasl.server.callback.handler.class=\\
+  org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler
+`
+  expect(messages(`${text}listener.name.sasl_plaintext.sasl.enabled.mechanisms=PLAIN`)).toEqual([])
+  expect(messages(text)).toEqual([expect.stringContaining('the listener SASL_PLAINTEXT has the mechanism GSSAPI')])
+})
+
+test("the controller's listener has to exist, and to differ from that of the brokers", () => {
+  const text = 'listeners=PLAINTEXT://:9092,SSL://:9093\ncontrol.plane.listener.name='
+  expect(endpointsOf(settings(`${text}ssl`).values).controlPlane).toBe('SSL')
+  expect(messages(`${text}PLAINTEXT`)).toEqual([expect.stringContaining("PLAINTEXT is the brokers' listener")])
+  expect(messages(`${text}OTHER`)).toEqual([expect.stringContaining('listeners has no listener OTHER')])
 })
 test('mechanisms can differ from listener to listener', () => {
   const live = settings(

@@ -88,3 +88,12 @@ test('a near miss is refused as a dynamic entry, too', () => {
   const [refusal] = parsed(secured).settings!.checkDynamic('broker', [['listener.name.out.ssl.client.auht', 'required']])
   expect(refusal.message).toContain('did you mean ssl.client.auth?')
 })
+
+test('a near miss that only repeats the real key is accepted', () => {
+  const refusalsOf = (lines: string): number => parsed(secured + lines).refusals.length
+  expect(refusalsOf('ssl.client.auth=required\ntls.client.auth=required')).toBe(0)
+  expect(refusalsOf('ssl.client.auth=none\ntls.client.auth=required')).toBe(1)
+  expect(refusalsOf('ssl.client.auth=required\nlistener.name.out.ssl.client.auht=required')).toBe(1)
+  expect(refusalsOf('listener=SSL://one:9093,OUT://one:9094')).toBe(0)
+  expect(refusalsOf('listener=SSL://one:9093')).toBe(1)
+})

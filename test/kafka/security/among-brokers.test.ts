@@ -47,3 +47,28 @@ test('a topic with two replicas and a transaction work while every connection ne
     await cluster.stop()
   }
 })
+
+test("the controller's requests use the listener of control.plane.listener.name", async () => {
+  const cluster = await OttlaCluster.start({
+    brokers: 2,
+    coordinators: 1,
+    broker: {
+      'listeners': 'PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0',
+      'advertised.listeners': 'PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0',
+      'control.plane.listener.name': 'SSL',
+      'ssl.keystore.location': store('server.pem'),
+      'ssl.truststore.location': store('ca.pem'),
+      'ssl.client.auth': 'required',
+      // A broker would refuse these requests at the other listener.
+      'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+      'super.users': 'User:CN=localhost,O=Test',
+    },
+  })
+  try {
+    await expect
+      .poll(() => [0, 1].map((id) => cluster.brokers.get(id)!.services.metadata.brokers.size), { timeout: 60_000 })
+      .toEqual([2, 2])
+  } finally {
+    await cluster.stop()
+  }
+})

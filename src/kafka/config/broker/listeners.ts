@@ -29,9 +29,10 @@ export const listenerConfigs = {
   'security.inter.broker.protocol': text('PLAINTEXT', 'Security protocol between brokers, when inter.broker.listener.name is not set.', {
     oneOf: ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'],
   }),
-  'control.plane.listener.name': text(null, 'Name of a listener reserved for requests of the controller.', {
-    refused: 'a listener reserved for the controller does not work yet',
-  }),
+  'control.plane.listener.name': text(
+    null,
+    'Name of a listener for the connections from and to the controller; default: that of the brokers.',
+  ),
   'num.network.threads': int(3, 'Threads that read and write sockets.', { from: 1, update: 'cluster-wide', ignored: loop }),
   'num.io.threads': int(8, 'Threads that handle requests.', { from: 1, update: 'cluster-wide', ignored: loop }),
   'background.threads': int(10, 'Threads for background tasks.', { from: 1, update: 'cluster-wide', ignored: loop }),

@@ -26,6 +26,7 @@ const encoderKeyFactories = ['1', '224', '256', '384', '512'].map((size) => `PBK
 const handler = { refused: 'plug-in classes of the JVM cannot work here', part: 'sasl' } as const
 const plugIn = { refused: 'plug-in classes of the JVM cannot work here', part } as const
 
+const plainHandler = 'org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler'
 const aclAuthorizer = 'kafka.security.authorizer.AclAuthorizer'
 
 /** Settings of the authorizer. Apache's table of keys does not have them, so DescribeConfigs shows them only where they are set. */
@@ -37,7 +38,7 @@ export const authorizerConfigs = {
       refuse: (value) => {
         const wrong = String(value)
           .split(';')
-          .find((user) => String(value) !== '' && !/^\s*[^:\s][^:]*:./.test(user))
+          .find((user) => user.trim() !== '' && !/^\s*[^:\s][^:]*:./.test(user))
         return wrong === undefined ? undefined : `'${wrong.trim()}' does not have the form User:NAME`
       },
     },
@@ -112,8 +113,8 @@ export const securityConfigs = {
   'sasl.server.callback.handler.class': className(null, 'Class that checks logins.', {
     part: 'sasl',
     only: {
-      ok: (value) => value === null || /\.OAuthBearer(Unsecured)?ValidatorCallbackHandler$/.test(String(value)),
-      why: "only Apache's OAuthBearerValidatorCallbackHandler works, other classes of the JVM cannot",
+      ok: (value) => value === null || /\.OAuthBearer(Unsecured)?ValidatorCallbackHandler$/.test(String(value)) || value === plainHandler,
+      why: "only Apache's OAuthBearerValidatorCallbackHandler works, and its default for PLAIN; other classes of the JVM cannot",
     },
   }),
   'sasl.client.callback.handler.class': className(null, 'Class that answers challenges.', handler),
