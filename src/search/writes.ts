@@ -1,4 +1,7 @@
 /** Writes and reads single documents, for the document routes and `_bulk`. */
+import { writeJson } from '../text/json.ts'
+import { integerOf, numberIn } from '../text/numbers.ts'
+import { versionMax, type Version } from './engine/version.ts'
 import { illegalArgument, indexNotFound, invalidRequest, SearchError } from './api/errors.ts'
 import { jsonError } from './api/body.ts'
 import { diskRefusal, floodText } from './disk-space.ts'
@@ -22,6 +25,18 @@ export function versionTypeOf(text: string | undefined): WriteConditions['versio
   if (text === undefined) return undefined
   if (text === 'internal' || text === 'external' || text === 'external_gte') return text
   throw illegalArgument(`No version type match [${text}]`)
+}
+
+/** Reads a version from a parameter or a member of JSON. As in Elasticsearch, a fraction is cut off. */
+export function versionIn(given: unknown): Version | undefined {
+  if (given === undefined || given === null) return undefined
+  const text = typeof given === 'object' ? writeJson(given) : String(given)
+  const number = /^[+-]?\d{1,30}(?:\.\d+)?(?:[eE][+-]?\d\d?)?$/.test(text) ? integerOf(numberIn(text)) : undefined
+  if (number !== undefined && number <= versionMax && number >= -versionMax - 1n) return number
+  throw illegalArgument(
+    `Failed to parse long parameter [version] with value [${text}]`,
+    new SearchError(400, 'number_format_exception', `For input string: "${text}"`),
+  )
 }
 
 /** Finds the index, or creates it. */
@@ -82,6 +97,8 @@ function checkAutoCreation(node: SearchNode, name: string): void {
 /** Refuses a condition that would have no effect. */
 export function checkConditions({ version, versionType = 'internal', ifSeqNo, ifPrimaryTerm }: WriteConditions): void {
   if (ifSeqNo !== undefined && ifPrimaryTerm === undefined) throw invalidRequest('ifSeqNo is set, but primary term is [0]')
+  if (version !== undefined && version < 0 && versionType !== 'internal')
+    throw invalidRequest(`illegal version value [${version}] for version type [${versionType.toUpperCase()}]`)
   if (version !== undefined && version >= 0 && versionType === 'internal')
     throw invalidRequest(
       'internal versioning can not be used for optimistic concurrency control. Please use `if_seq_no` and `if_primary_term` instead',

@@ -10,6 +10,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
+import { writeJson } from '../../src/text/json.ts'
+import { floatOf } from '../../src/text/numbers.ts'
 import { openBrowser } from './browser.ts'
 import { describeWith, unique } from './programs.ts'
 
@@ -64,7 +66,7 @@ describeWith(['chromium'], 'the page of logs', () => {
       child.on('exit', () => reject(new Error(`ottla ${args.join(' ')} ended: ${text}`)))
     })
   const add = async (lines: readonly Record<string, unknown>[]): Promise<void> => {
-    const body = lines.flatMap((line) => [JSON.stringify({ index: {} }), JSON.stringify(line)]).join('\n')
+    const body = lines.flatMap((line) => [JSON.stringify({ index: {} }), writeJson(line)]).join('\n')
     const headers = { 'content-type': 'application/x-ndjson' }
     const answer = await fetch(`${searchUrl}/${index}/_bulk?refresh=true`, { method: 'POST', headers, body: `${body}\n` })
     expect(await answer.json()).toMatchObject({ errors: false })
@@ -130,6 +132,32 @@ describeWith(['chromium'], 'the page of logs', () => {
     await ask(page, 'status >= 500 and message: cannot')
     await total(page, '298')
     expect(await rows(page).first().locator('mark').first().textContent()).toBe('cannot')
+  })
+  test('a 64-bit id is shown, filtered and downloaded with all its digits', async () => {
+    const line = { '@timestamp': new Date(startMs).toISOString(), 'took': floatOf(2) }
+    await add([
+      { ...line, message: 'exactly one', trace: 1234567890123456789n },
+      { ...line, message: 'exactly another', trace: 1234567890123456788n },
+    ])
+    try {
+      const page = await open()
+      await ask(page, 'message: exactly')
+      await total(page, '2')
+      await ask(page, 'trace: 1234567890123456789')
+      await total(page, '1')
+      await rows(page).first().getByRole('button').first().click()
+      const fields = page.getByRole('table', { name: 'Fields of the line' })
+      expect(await fields.textContent()).toMatch(/took2\.0.*trace1234567890123456789/)
+      await fields.getByRole('button', { name: 'Filter for this trace' }).click()
+      await page.getByText('trace: 1234567890123456789', { exact: true }).last().waitFor()
+      expect(decodeURIComponent(page.url())).toContain('"trace","1234567890123456789"')
+      await total(page, '1')
+      await page.getByRole('button', { name: 'Download' }).click()
+      const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: 'JSON' }).click()])
+      expect(readFileSync(await file.path(), 'utf8')).toContain('"took":2.0,"message":"exactly one","trace":1234567890123456789')
+    } finally {
+      for (const word of ['one', 'another']) await forget(word)
+    }
   })
   test('a Lucene query finds lines', async () => {
     const page = await open()

@@ -1,6 +1,17 @@
 /** Integers of any size and floats keep their kind and value on their way through a pipeline. */
-import { describe, expect, test } from 'vitest'
+import { readFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { LumberjackSender } from '../../src/lumberjack/sender.ts'
+import { readCbor } from '../../src/processor/inputs/dead-letter-queue/cbor.ts'
+import { parsePipeline } from '../../src/processor/language/parse.ts'
+import { RunningPipeline, type PipelineOptions } from '../../src/processor/pipeline.ts'
+import type { PluginIo } from '../../src/processor/plugin-io.ts'
+import { PersistedQueue } from '../../src/processor/queue/persisted-queue.ts'
+import { writeJson } from '../../src/text/json.ts'
+import { startServer } from '../search/server.ts'
 import { filteredTexts } from './bench.ts'
+import { liveIo, port, temporaryFolder } from './live.ts'
 
 /** The JSON of the field `r` after the filters. */
 function result(filters: string, event: string): string | undefined {
@@ -78,4 +89,57 @@ test.each([
   ['event.get("id").is_a?(Integer) && event.get("f").is_a?(Float) && event.get("f") == 2', 'true'],
 ])('aggregate: %s is %s, as in Ruby', (code, expected) => {
   expect(result(`aggregate { task_id => "%{id}" code => 'event.set("r", ${code})' }`, `{"id":${id},"f":2.0}`)).toBe(expected)
+})
+
+describe('inputs and outputs', () => {
+  const line = `{"id":${id},"took":0.0}`
+  const stdinOf = (...lines: string[]): Readable => Readable.from([Buffer.from(`${lines.join('\n')}\n`)])
+  function run(config: string, io: PluginIo, options?: PipelineOptions): { ended: Promise<void>; printed: () => string } {
+    let printed = ''
+    const stdout = (text: string): void => void (printed += text)
+    const pipeline = new RunningPipeline(parsePipeline([{ file: 'test.conf', text: config }]), { ...io, stdout }, options)
+    const ended = pipeline.run()
+    onTestFinished(() => (pipeline.stop(), ended))
+    return { ended, printed: () => printed }
+  }
+
+  test('the persisted queue and rubydebug', async () => {
+    const io = liveIo(temporaryFolder(), { stdin: stdinOf(line) })
+    const queue = new PersistedQueue({ host: io.host, references: io.references, folder: `${io.dataDir}/queue` })
+    const { ended, printed } = run('input { stdin { codec => json_lines } } output { stdout {} }', io, { queue })
+    await ended
+    expect(printed()).toMatch(new RegExp(`"id" => ${id},\\s+"took" => 0\\.0,`))
+  })
+  test('the input beats', async () => {
+    const [io, at] = [liveIo(temporaryFolder()), await port()]
+    const { printed } = run(`input { beats { host => "127.0.0.1" port => ${at} } } output { stdout { codec => json } }`, io)
+    const options = { compressionLevel: 3, timeoutMs: 60_000, backoffMs: { first: 10, most: 50 }, onTrouble: () => {} }
+    const sender = new LumberjackSender({ host: io.host, servers: [{ host: '127.0.0.1', port: at }], ...options })
+    await sender.send([Buffer.from(line)])
+    await sender.close()
+    expect(printed()).toContain(line.slice(0, -1))
+  })
+  test('an index, its external versions, and the dead letter of an event without a version', async () => {
+    const server = await startServer()
+    onTestFinished(() => server.stop())
+    const versions = ['1234567890123456788', '1234567890123456790', id]
+    const io = liveIo(temporaryFolder(), { stdin: stdinOf(...versions.map((v, at) => `{"v":${v},"took":${at}.0}`), line) })
+    const settings = 'index => "v" manage_template => false document_id => "one" version => "%{v}" version_type => "external"'
+    await run(`input { stdin { codec => json_lines } } output { elasticsearch { hosts => ["${server.url}"] ${settings} } }`, io).ended
+    const stored = await fetch(`${server.url}/v/_doc/one?filter_path=_version,_source.took`)
+    expect(await stored.text()).toBe('{"_version":1234567890123456790,"_source":{"took":1.0}}')
+    expect((await server.call('GET', '/v/_mapping')).body.v.mappings.properties.took).toEqual({ type: 'float' })
+    expect(readFileSync(io.deadLetters.path, 'utf8')).toContain('the version %{v} is not a number')
+    const { printed } = run(
+      `input { dead_letter_queue { path => "${io.dataDir}/dead_letter_queue" } } output { stdout { codec => json } }`,
+      io,
+    )
+    await vi.waitFor(() => expect(printed()).toContain(line.slice(0, -1)), { timeout: 60_000 })
+  })
+  test("Logstash's own dead letters, as Jackson writes their numbers", () => {
+    const bytes =
+      'd90100891b112210f47de981153b112210f47de98114fb4014000000000000c249010000000000000000c3d81900c4822218fa65616761696ed81901c2d81900'
+    const large = '18446744073709551616'
+    expect(writeJson(readCbor(Buffer.from(bytes, 'hex')))).toBe(`[${id},-${id},5.0,${large},-${large},250e-3,"again","again",${large}]`)
+  })
 })

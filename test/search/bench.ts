@@ -13,7 +13,7 @@ export interface Bench {
   /** The events of warnings and errors. */
   readonly logged: string[]
   // Tests read bodies of every form.
-  call(method: string, target: string, body?: unknown): Promise<{ status: number; body: any }>
+  call(method: string, target: string, body?: unknown): Promise<{ status: number; body: any; text: string }>
 }
 
 /** Each directory needs a sync of its own. */
@@ -41,7 +41,7 @@ export async function start(disk: Host['disk'], host: Partial<Pick<NodeParts, 'c
   const call: Bench['call'] = async (method, target, body = '') => {
     const bytes = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body))
     const reply = await api.answer({ method, target, headers: { 'content-type': 'application/json' }, body: bytes })
-    return { status: reply.status, body: JSON.parse(reply.body as string) }
+    return { status: reply.status, body: JSON.parse(reply.body as string), text: reply.body as string }
   }
   return { node, logged, call }
 }

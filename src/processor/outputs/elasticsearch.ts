@@ -2,6 +2,7 @@ import type { BulkAction } from '../../elastic/bulk.ts'
 import { ElasticClient, type ElasticOptions } from '../../elastic/client.ts'
 import { EarlierDocuments, type OwnAction } from '../../elastic/earlier-documents.ts'
 import { Seldom } from '../../host/seldom.ts'
+import { compareNumbers, numberIn } from '../../text/numbers.ts'
 import { readJson, writeJson } from '../../text/json.ts'
 import type { Refused } from '../dead-letters.ts'
 import { isFields, type Event, type Fields } from '../event/event.ts'
@@ -71,6 +72,7 @@ export const elasticsearch: OutputFactory = (settings, io) => {
   const actionFor = (event: Event): (BulkAction & Pick<OwnAction, 'hasReadingTime'>) | string => {
     const kind = action.of(event) as Action
     if (!actions.includes(kind)) return `unknown action ${kind}`
+    if (version && !isVersion(version.of(event))) return `the version ${version.of(event)} is not a number from 0 to 2^63−1`
     const name = stream ? stream.nameFor(event) : index.of(event)
     if (name.includes('%{')) return `the event lacks a field for the index name ${name}`
     const fields = stream ? stream.withNames(event.fields) : event.fields
@@ -124,6 +126,9 @@ export const elasticsearch: OutputFactory = (settings, io) => {
     giveUp: () => client.close(),
   }
 }
+
+/** A store refuses the whole request for one invalid version. */
+const isVersion = (text: string): boolean => /^\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i.test(text) && compareNumbers(numberIn(text), 2 ** 63) < 0
 
 interface DataStream {
   nameFor(event: Event): string

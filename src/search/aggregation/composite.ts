@@ -3,7 +3,7 @@ import { writeJson } from '../../text/json.ts'
 import { illegalArgument, parsingError } from '../api/errors.ts'
 import { double } from '../api/json-text.ts'
 import type { Json } from '../query/context.ts'
-import { isFraction } from '../results/field-values.ts'
+import { exactNumber, isFraction, lowOf } from '../results/field-values.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
 import { inside, tooManyBuckets, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
@@ -68,7 +68,7 @@ function keySource(name: string, kind: string, body: Json, run: Run): KeySource 
       }
       if (type === 'boolean') return value === true || value === 'true' ? 1 : 0
       if (type.startsWith('date') && typeof value === 'string') return dateOf(run, source.field, value, body.format, body.time_zone)
-      return typeof value === 'bigint' ? value : Number(value)
+      return exactNumber(Number(value), lowOf(value))
     },
     keys: (groups) => {
       const byGroup = groups.map(() => new Map<number, Key[]>())

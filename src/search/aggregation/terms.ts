@@ -4,7 +4,7 @@ import { Double, double } from '../api/json-text.ts'
 import type { Json, QueryContext } from '../query/context.ts'
 import { luceneRegexp } from '../query/lucene-regexp.ts'
 import { murmur3 } from '../shard-number.ts'
-import { isFraction } from '../results/field-values.ts'
+import { exactNumber, isFraction, lowOf } from '../results/field-values.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
@@ -43,7 +43,7 @@ export function acceptance(aggregation: Aggregation, source: Source, run: Run): 
     if (isText) return String(value)
     if (source.field?.type === 'date') return dateOf(run, source.field, value, aggregation.body.format, undefined)
     if (source.field?.type === 'boolean') return value === true || value === 'true' || value === 1 ? 1 : 0
-    return typeof value === 'bigint' ? value : Number(value)
+    return exactNumber(Number(value), source.field?.type.endsWith('long') ? lowOf(value) : 0)
   }
   const test = (given: unknown): Accepts | undefined => {
     if (given === undefined) return undefined

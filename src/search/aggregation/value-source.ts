@@ -6,7 +6,7 @@ import type { NumbersPart } from '../engine/parts.ts'
 import { fieldTypes } from '../mapping/field-types.ts'
 import { Field } from '../mapping/field.ts'
 import type { Json } from '../query/context.ts'
-import { columnField, formatterOf, type Formatter } from '../results/field-values.ts'
+import { columnField, formatterOf, lowOf, type Formatter } from '../results/field-values.ts'
 import { needField, type Aggregation, type Group, type Run } from './aggregation.ts'
 
 export interface Source {
@@ -17,6 +17,7 @@ export interface Source {
   readonly hasFormat: boolean
   /** The missing value as a number. */
   readonly missing: number | undefined
+  readonly missingLow: number
 }
 
 /** The field of the first index that has it. Buckets cannot have both texts and numbers as keys. */
@@ -67,6 +68,7 @@ export function sourceOf(aggregation: Pick<Aggregation, 'kind' | 'body'>, run: R
           : field?.type === 'boolean'
             ? Number(String(missing) === 'true')
             : Number(missing),
+    missingLow: field?.type.endsWith('long') ? lowOf(missing) : 0,
   }
 }
 /** The path of the values in the segments of a group. The request may name an alias of the field. */
@@ -115,11 +117,11 @@ export function eachNumber(groups: readonly Group[], source: Source, take: TakeN
   for (const [index, group] of groups.entries()) eachNumberOf(group, index, source, take)
 }
 export function eachNumberOf(group: Group, index: number, source: Source, take: TakeNumber): void {
-  const { missing } = source
+  const { missing, missingLow } = source
   const { documents } = group
   const part = numbersOf(group, source)
   if (!part) {
-    if (missing !== undefined) for (let place = 0; place < documents.length; place++) take(missing, place, index, 0)
+    if (missing !== undefined) for (let place = 0; place < documents.length; place++) take(missing, place, index, missingLow)
     return
   }
   const { values, starts, lows } = part
@@ -128,10 +130,10 @@ export function eachNumberOf(group: Group, index: number, source: Source, take: 
     if (!starts) {
       const value = values[document]
       if (value === value) take(value, place, index, lows ? lows[document] : 0)
-      else if (missing !== undefined) take(missing, place, index, 0)
+      else if (missing !== undefined) take(missing, place, index, missingLow)
       continue
     }
-    if (starts[document] === starts[document + 1] && missing !== undefined) take(missing, place, index, 0)
+    if (starts[document] === starts[document + 1] && missing !== undefined) take(missing, place, index, missingLow)
     for (let at = starts[document]; at < starts[document + 1]; at++) take(values[at], place, index, lows ? lows[at] : 0)
   }
 }

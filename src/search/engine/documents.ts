@@ -1,4 +1,5 @@
 /** The documents of one index: their versions and deletions, the state that searches see, and the state on disk. */
+import { versionAfter, versionMax, type Version } from './version.ts'
 import type { StandardTokenizer } from '../analysis/standard-tokenizer.ts'
 import { SearchError } from '../api/errors.ts'
 import type { DocumentParser } from '../mapping/document-parser.ts'
@@ -6,14 +7,14 @@ import type { ParsedDocument } from '../mapping/parsed-document.ts'
 import { hasBit, newBits, setBit, type Bits } from './bits.ts'
 import { SegmentBuilder, type NewDocument } from './segment-builder.ts'
 import { viewOf, type Searcher, type SegmentView } from './searcher.ts'
-import type { Segment } from './segment.ts'
+import { versionAt, type Segment } from './segment.ts'
 import { SliceFiles } from './slice-files.ts'
 import { bytesOfText, noSource, type SourceBytes } from './source-bytes.ts'
 import type { IndexStorage } from './storage.ts'
 
 export interface StoredDocument {
   readonly id: string
-  readonly version: number
+  readonly version: Version
   readonly seqNo: number
   readonly primaryTerm: number
   readonly source: string
@@ -22,7 +23,7 @@ export interface StoredDocument {
 /** The conditions and options of a write. */
 export interface WriteConditions {
   readonly routing?: string
-  readonly version?: number
+  readonly version?: Version
   readonly versionType?: 'internal' | 'external' | 'external_gte'
   readonly ifSeqNo?: number
   readonly ifPrimaryTerm?: number
@@ -31,7 +32,7 @@ export interface WriteConditions {
 }
 export interface Written {
   readonly id: string
-  readonly version: number
+  readonly version: Version
   readonly seqNo: number
   readonly primaryTerm: number
   readonly result: 'created' | 'updated' | 'deleted' | 'not_found'
@@ -78,7 +79,7 @@ export class Documents {
   /** The documents of the open slice that are no longer in the builder. */
   #sealed = { documents: 0, bytes: 0 }
   #newDeleted: number[] = []
-  readonly #tombstones = new Map<string, { version: number; seqNo: number; at: number }>()
+  readonly #tombstones = new Map<string, { version: Version; seqNo: number; at: number }>()
   #nextSeqNo = 0
   #searcher: Searcher = { views: [], count: 0 }
   #count = 0
@@ -144,7 +145,7 @@ export class Documents {
     const { facts } = held?.segment ?? {}
     return {
       id,
-      version: facts ? facts.versions[ordinal] : builder.version(ordinal),
+      version: facts ? versionAt(facts, ordinal) : builder.version(ordinal),
       seqNo: facts ? facts.seqNos[ordinal] : builder.seqNo(ordinal),
       primaryTerm: 1,
       // Most callers only need the version, and the source may be on disk.
@@ -307,12 +308,11 @@ export class Documents {
         const id = facts.id(ordinal)
         const source = facts.sourceBytes?.(ordinal) ?? bytesOfText(facts.source(ordinal))
         const parsed = this.#parser.parseBytes(id, source)
-        const { versions, seqNos } = facts
         const position = positions[ordinal]
         this.#builder.add({
           id,
-          version: versions[ordinal],
-          seqNo: seqNos[ordinal],
+          version: versionAt(facts, ordinal),
+          seqNo: facts.seqNos[ordinal],
           routing: facts.routing(ordinal),
           source,
           parsed,
@@ -435,7 +435,7 @@ export class Documents {
     await files.settle(end)
   }
 
-  #nextVersion(id: string, old: StoredDocument | undefined, conditions: WriteConditions): number {
+  #nextVersion(id: string, old: StoredDocument | undefined, conditions: WriteConditions): Version {
     if (conditions.isNewId && conditions.ifSeqNo === undefined && conditions.version === undefined) return 1
     const { ifSeqNo, ifPrimaryTerm, version, versionType = 'internal' } = conditions
     if (ifSeqNo !== undefined && (old?.seqNo !== ifSeqNo || old.primaryTerm !== ifPrimaryTerm))
@@ -444,7 +444,10 @@ export class Documents {
         `required seqNo [${ifSeqNo}], primary term [${ifPrimaryTerm}]. ${old ? `current document has seqNo [${old.seqNo}] and primary term [${old.primaryTerm}]` : 'but no document was found'}`,
       )
     const current = old?.version ?? this.#tombstones.get(id)?.version
-    if (version === undefined || versionType === 'internal') return (current ?? 0) + 1
+    if (version === undefined || versionType === 'internal') {
+      if (typeof current === 'bigint' && current >= versionMax) throw this.#conflict(id, `current version [${current}] is the highest one`)
+      return versionAfter(current ?? 0)
+    }
     const isNewer = current === undefined || version > current || (versionType === 'external_gte' && version === current)
     if (!isNewer)
       throw this.#conflict(

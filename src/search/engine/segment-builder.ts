@@ -1,4 +1,5 @@
 /** Collects parsed documents and builds a segment from them. */
+import { restOf, versionOf, type Version } from './version.ts'
 import type { StandardTokenizer } from '../analysis/standard-tokenizer.ts'
 import type { ParsedDocument } from '../mapping/parsed-document.ts'
 import type { Field } from '../mapping/field.ts'
@@ -12,7 +13,7 @@ import { TermTable } from './term-table.ts'
 
 export interface NewDocument {
   readonly id: string
-  readonly version: number
+  readonly version: Version
   readonly seqNo: number
   readonly routing: string | undefined
   readonly source: SourceBytes
@@ -31,6 +32,8 @@ export class SegmentBuilder {
   /** By number: the newest document with this id, or −1 if it was deleted. */
   readonly #newest = new IntList()
   readonly #versions = new FloatList()
+  /** By document, if it is not 0. */
+  readonly #versionRests = new Map<number, number>()
   readonly #seqNos = new FloatList()
   readonly #routings = new Map<number, string>()
   readonly #sources = new SourceList()
@@ -70,8 +73,8 @@ export class SegmentBuilder {
   forget(id: string): void {
     this.#newest.items[this.#idTable.find(id)] = -1
   }
-  version(ordinal: number): number {
-    return this.#versions.items[ordinal]
+  version(ordinal: number): Version {
+    return versionOf(this.#versions.items[ordinal], this.#versionRests.get(ordinal))
   }
   seqNo(ordinal: number): number {
     return this.#seqNos.items[ordinal]
@@ -87,7 +90,8 @@ export class SegmentBuilder {
     for (const nested of parsed.nested) this.#addParsed(document, nested, id)
     const ordinal = this.size
     this.#ids.push(id)
-    this.#versions.push(document.version)
+    this.#versions.push(Number(document.version))
+    if (restOf(document.version) !== 0) this.#versionRests.set(ordinal, restOf(document.version))
     this.#seqNos.push(document.seqNo)
     this.#sources.push(parsed.nestedPath === undefined ? document.source : noSource)
     this.#positions.push(parsed.nestedPath === undefined ? document.position : 0)
@@ -133,6 +137,7 @@ export class SegmentBuilder {
     const ids = this.#ids
     const newest = this.#newest
     const routings = this.#routings
+    const rests = this.#versionRests
     return new Segment({
       size,
       roots,
@@ -141,6 +146,7 @@ export class SegmentBuilder {
         id: (ordinal) => table.get(ids.items[ordinal]),
         idBytes: () => table.listed(ids.items.subarray(0, size)),
         versions: this.#versions.items.subarray(0, size),
+        versionRests: rests.size === 0 ? undefined : Int32Array.from({ length: size }, (_, ordinal) => rests.get(ordinal) ?? 0),
         seqNos: this.#seqNos.items.subarray(0, size),
         routing: (ordinal) => routings.get(ordinal),
         sourceSize: this.sourceSize,

@@ -101,6 +101,7 @@ export function segmentBytes(segment: Segment, positions: Float64Array, logSize:
     }
   }
   const { facts, size } = segment
+  const { versions, versionRests, seqNos } = facts
   const ids = facts.idBytes!()
   const { bytes, starts: termStarts } = ids
   const sizes = Uint32Array.from({ length: size }, (_, ordinal) => {
@@ -115,12 +116,7 @@ export function segmentBytes(segment: Segment, positions: Float64Array, logSize:
     while (table[at] !== 0) at = (at + 1) & (table.length - 1)
     table[at] = ordinal + 1
   }
-  add(
-    factsPath,
-    'facts',
-    {},
-    { bytes, termStarts, versions: facts.versions, seqNos: facts.seqNos, positions, sizes, table, roots: segment.roots },
-  )
+  add(factsPath, 'facts', {}, { bytes, termStarts, versions, versionRests, seqNos, positions, sizes, table, roots: segment.roots })
   const directory: Directory = {
     version: formatVersion,
     size,
@@ -233,7 +229,13 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
   const factsEntry = directory.parts[factsPath]
   const facts = (): Record<string, Numbers> =>
     cache.get(`${cached}\0facts`, () => {
-      const { sizes, of } = arrays(factsEntry, ['versions', 'seqNos', 'positions', 'sizes'])
+      const { sizes, of } = arrays(factsEntry, [
+        'versions',
+        'seqNos',
+        'positions',
+        'sizes',
+        ...(factsEntry.sections.versionRests ? ['versionRests'] : []),
+      ])
       return { size: sizes, value: of }
     })
   const ids = (): ByteTerms =>
@@ -262,6 +264,9 @@ export function openSegment(disk: Disk, path: string, logPath: string, cache: Pa
     id: (ordinal) => ids().get(ordinal),
     get versions() {
       return facts().versions as Float64Array
+    },
+    get versionRests() {
+      return facts().versionRests as Int32Array | undefined
     },
     get seqNos() {
       return facts().seqNos as Float64Array

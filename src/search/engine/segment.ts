@@ -1,4 +1,5 @@
 /** An immutable group of documents with all data that searches need. */
+import { versionOf, type Version } from './version.ts'
 import { hasBit, newBits, nextBit, setBit, type Bits } from './bits.ts'
 import type { NumbersPart, Part, TermsPart, TextPart } from './parts.ts'
 import { Postings } from './postings.ts'
@@ -9,7 +10,10 @@ import { TermsWriter } from './field-writers.ts'
 /** The engine's own fields of each document, by ordinal. Nested documents have the id of their root. */
 export interface DocumentFacts {
   id(ordinal: number): string
+  /** The nearest doubles. `versionAt` is exact. */
   readonly versions: Float64Array
+  /** Undefined if all versions are doubles. */
+  readonly versionRests: Int32Array | undefined
   readonly seqNos: Float64Array
   routing(ordinal: number): string | undefined
   /** The size of all sources. */
@@ -22,6 +26,9 @@ export interface DocumentFacts {
   /** For root documents, not for nested ones. */
   ordinalOf(id: string): number | undefined
 }
+
+export const versionAt = (facts: DocumentFacts, ordinal: number): Version =>
+  versionOf(facts.versions[ordinal], facts.versionRests?.[ordinal])
 
 /** By the path of the field. */
 interface Parts {

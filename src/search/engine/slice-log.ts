@@ -6,14 +6,18 @@
  * write := kind:uint8 seqNo:float64 version:float64 id:text16 routing:text16 source:text32
  *
  * `kind`: 1 index, 2 delete, 3 index with a generated id. An empty routing means none.
+ *
+ * Format 2 adds kind 4: index, with `version:int64`. It is for versions that no double has, and only a file with such a write has format 2.
  */
 import { dirname, join } from 'node:path'
+import { restOf, versionOf, type Version } from './version.ts'
 import type { Disk } from '../../host/host.ts'
 import { crc32 } from '../../wire/crc32.ts'
 import type { SourceBytes } from './source-bytes.ts'
 
 const magic = Buffer.from('OTTLASRC')
-const formatVersion = 1
+const formatVersion = 2
+const kindWithLongVersion = 4
 const headerSize = 12
 const batchHeaderSize = 8
 /** The memory of a batch at first. Most indices are rarely written to. */
@@ -39,7 +43,7 @@ interface LoggedWrite {
   readonly isNewId: boolean
   readonly id: string
   readonly seqNo: number
-  readonly version: number
+  readonly version: Version
   readonly routing: string | undefined
   readonly source: SourceBytes
 }
@@ -58,6 +62,8 @@ export class SliceLog {
   readonly #closed: Buffer[] = []
   #fileSize: number
   #isSynced = true
+  /** Whether a write since the last cut needs format 2. */
+  #hasLongVersion = false
   /** Whether the name of the file is on the device. */
   #isNamed: boolean
 
@@ -95,9 +101,11 @@ export class SliceLog {
     }
     const batch = this.#batch
     let at = this.#size
-    batch[at++] = kind === 'delete' ? 2 : isNewId ? 3 : 1
+    const isLong = kind === 'index' && restOf(version) !== 0
+    this.#hasLongVersion ||= isLong
+    batch[at++] = kind === 'delete' ? 2 : isLong ? kindWithLongVersion : isNewId ? 3 : 1
     at = batch.writeDoubleLE(seqNo, at)
-    at = batch.writeDoubleLE(version, at)
+    at = isLong ? batch.writeBigInt64LE(BigInt(version), at) : batch.writeDoubleLE(Number(version), at)
     at = writeText(batch, id, at)
     at = writeText(batch, routing, at)
     const size = source.body.copy(batch, at + 4, source.start, source.end)
@@ -114,10 +122,13 @@ export class SliceLog {
     const position = this.#fileSize
     this.#fileSize = this.#start
     this.#isSynced = isSynced
+    const format = this.#hasLongVersion ? 2 : 1
+    this.#hasLongVersion = false
     return async () => {
       const file = await this.#disk.open(this.path, 'create')
       try {
-        await file.write(position === 0 ? [header(), ...batches] : batches, position)
+        if (position > 0 && format > 1) await file.write([header(format)], 0)
+        await file.write(position === 0 ? [header(format), ...batches] : batches, position)
         if (isSynced) await file.sync()
         if (isSynced && !this.#isNamed) await this.#disk.syncDirectory(dirname(this.path))
         this.#isNamed ||= isSynced
@@ -151,10 +162,10 @@ function writeText(batch: Buffer, text: string, at: number): number {
   batch.writeUInt16LE(size, at)
   return at + 2 + size
 }
-function header(): Buffer {
+function header(format: number): Buffer {
   const bytes = Buffer.alloc(headerSize)
   magic.copy(bytes)
-  bytes.writeUInt32LE(formatVersion, magic.length)
+  bytes.writeUInt32LE(format, magic.length)
   return bytes
 }
 export function readSource(disk: Disk, path: string, position: number, size: number): string {
@@ -207,10 +218,11 @@ export function readLog(bytes: Buffer, path: string): LogContent {
 function nextBatch(bytes: Buffer, from: number): number {
   for (let at = from; at + batchHeaderSize + 17 <= bytes.length; at++) {
     const kind = bytes[at + batchHeaderSize]
-    if (kind < 1 || kind > 3) continue
+    if (kind < 1 || kind > kindWithLongVersion) continue
     const end = at + batchHeaderSize + bytes.readUInt32LE(at)
     // A plausible first write is rare among other bytes, and saves most checksums.
-    if (end > bytes.length || !isCount(bytes.readDoubleLE(at + 9)) || !isCount(bytes.readDoubleLE(at + 17))) continue
+    if (end > bytes.length || !isCount(bytes.readDoubleLE(at + 9))) continue
+    if (kind !== kindWithLongVersion && !Number.isInteger(bytes.readDoubleLE(at + 17))) continue
     if (crc32(bytes.subarray(at + batchHeaderSize, end)) === bytes.readInt32LE(at + 4)) return at
   }
   return -1
@@ -221,7 +233,7 @@ function* writesIn(bytes: Buffer, start: number, end: number): Generator<LoggedW
   for (let at = start; at < end;) {
     const kind = bytes[at]
     const seqNo = bytes.readDoubleLE(at + 1)
-    const version = bytes.readDoubleLE(at + 9)
+    const version = kind === kindWithLongVersion ? bytes.readBigInt64LE(at + 9) : versionOf(bytes.readDoubleLE(at + 9))
     at += 17
     const text = (): string => {
       const size = bytes.readUInt16LE(at)

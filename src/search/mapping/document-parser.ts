@@ -81,6 +81,8 @@ export class DocumentParser implements ValueParser {
   #id = ''
   #isExact = false
   #isStored = false
+  /** Set while only the types of new fields are looked for, in a document whose values were changed for that. */
+  #isTyping = false
   #depth = 0
   #nestedCount = 0
   /** New fields for the mapping. */
@@ -182,7 +184,9 @@ export class DocumentParser implements ValueParser {
       while (this.#additions !== undefined && definitions.length < roundsMax) {
         if (detailed !== undefined) {
           this.#begin()
+          this.#isTyping = true
           this.#object(this.#mapping.root, detailed as Json, newDocument(), 'true')
+          this.#isTyping = false
         }
         // Only now is it known whether `[1.0, 2.5]` has one type.
         if (this.#conflict) this.#refuseUnlessStored(this.#conflict)
@@ -195,6 +199,7 @@ export class DocumentParser implements ValueParser {
       this.#refuseUnlessStored(error)
     } finally {
       this.#mapping = own
+      this.#isTyping = false
     }
     return definitions
   }
@@ -348,6 +353,7 @@ export class DocumentParser implements ValueParser {
     this.#additions[field.path] ??= { type: 'constant_keyword', value: String(value) }
   }
   put(field: Field, value: unknown, into: ParsedDocument): void {
+    if (this.#isTyping) return
     if (typeof value === 'number' && !this.#isExact && !Number.isSafeInteger(value) && Number.isInteger(value)) {
       if (field.type === 'long' || field.type === 'unsigned_long' || field.storage === 'terms' || field.storage === 'text')
         throw new InexactNumber()

@@ -11,7 +11,10 @@ import { illegalArgument } from '../api/errors.ts'
 export const isFraction = (type: string): boolean => /^(double|float|half_float|scaled_float|rank_feature)$/.test(type)
 
 /** Restores a long that a double cannot represent. */
-const exactNumber = (high: number, low: number): number | bigint => (low === 0 ? high : BigInt(high) + BigInt(low))
+export const exactNumber = (high: number, low: number): number | bigint => (low === 0 ? high : BigInt(high) + BigInt(low))
+/** What the nearest double lacks of a long in a request, which may be a text. */
+export const lowOf = (value: unknown): number =>
+  /^[+-]?\d{16,20}$/.test(String(value)) && typeof value !== 'number' ? Number(BigInt(String(value)) - BigInt(Number(value))) : 0
 
 /** Formats numbers by patterns such as `#,##0.00`. */
 function decimalFormat(pattern: string): (value: number) => string {

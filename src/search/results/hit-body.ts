@@ -1,4 +1,5 @@
 /** A hit in the form of the response. */
+import { versionAt } from '../engine/segment.ts'
 import { double, parseJson, type Double } from '../api/json-text.ts'
 import { hasBit } from '../engine/bits.ts'
 import type { SearchNode } from '../node.ts'
@@ -42,7 +43,7 @@ export function hitBody(
     ...(request.explain && { _shard: `[${context.index.name}][0]`, _node: node.id }),
     _index: context.index.name,
     ...(!isBare && { _id: facts.id(document) }),
-    ...(request.version && { _version: facts.versions[document] }),
+    ...(request.version && { _version: versionAt(facts, document) }),
     ...(request.seqNo && { _seq_no: facts.seqNos[document], _primary_term: 1 }),
     _score: showsScore ? (double(hit.score) as Double) : null,
     ...(!isBare && routing !== undefined && { _routing: routing }),

@@ -1,4 +1,5 @@
 /** The matching objects of a nested field, as hits within a hit. */
+import { versionAt } from '../engine/segment.ts'
 import { double, parseJson, parseKept } from '../api/json-text.ts'
 import { and, hasBit, membersOf, newBits, setBit } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
@@ -35,7 +36,7 @@ export function nestedHit(
     _index: context.index.name,
     _id: segment.facts.id(root),
     _nested: { field: path, offset },
-    ...(request.version && { _version: segment.facts.versions[root] }),
+    ...(request.version && { _version: versionAt(segment.facts, root) }),
     ...(request.seqNo && { _seq_no: segment.facts.seqNos[root], _primary_term: 1 }),
     _score: sorters ? null : double(inner.score),
     _source: filter.isShown ? filterSource(objectBy(parseKept), filter) : undefined,

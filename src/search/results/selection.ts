@@ -1,4 +1,6 @@
 /** The documents that a request changes or copies. */
+import type { Version } from '../engine/version.ts'
+import { versionAt } from '../engine/segment.ts'
 import { and, membersOf } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import type { SearchNode } from '../node.ts'
@@ -11,7 +13,7 @@ import { mergeHits, topOfSegment, type Hit } from './top-hits.ts'
 export interface Selected {
   readonly index: Index
   readonly id: string
-  readonly version: number
+  readonly version: Version
   readonly seqNo: number
   readonly source: string
   readonly routing: string | undefined
@@ -19,7 +21,7 @@ export interface Selected {
 const selectedAt = (index: Index, { segment: { facts } }: SegmentView, document: number): Selected => ({
   index,
   id: facts.id(document),
-  version: facts.versions[document],
+  version: versionAt(facts, document),
   seqNo: facts.seqNos[document],
   source: facts.source(document),
   routing: facts.routing(document),

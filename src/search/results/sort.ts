@@ -13,7 +13,7 @@ import { documentsOf } from '../query/nested-query.ts'
 import { and, hasBit } from '../engine/bits.ts'
 import { scoreAt, type Matches } from '../query/matches.ts'
 import { double } from '../api/json-text.ts'
-import { columnField, formatterOf, isFraction } from './field-values.ts'
+import { columnField, exactNumber, formatterOf, isFraction } from './field-values.ts'
 
 /** `null` if the document has no value. */
 export type SortValue = string | number | bigint | null
@@ -181,6 +181,14 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
       const part = segment.part(field.path)
       const nested = nestedReader(context, field, view, options)
       if (!part || part.kind === 'text') {
+        if (missing !== undefined && field.type.endsWith('long')) {
+          const keyOf = (value: unknown): { key: number; low: number } => {
+            const { high, low } = sortNumber(value)
+            return { key: sign * high, low: sign * low }
+          }
+          const { key, low } = keyOf(missing)
+          return { key: () => key, low: () => low, value: () => exactNumber(sign * key, sign * low), keyOf }
+        }
         if (missing !== undefined) {
           const read = field.storage === 'numbers' ? (value: unknown) => sortNumber(value).high : termOf
           return sameFor(read(missing), sign, read)
@@ -228,6 +236,7 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
       const { values } = part
       const lows = isDate && !isNanos ? undefined : part.lows
       const missingNumber = missing === undefined ? undefined : sortNumber(missing)
+      const missingLow = isDate ? 0 : (missingNumber?.low ?? 0)
       const isPlain = !part.starts && !lows && !segment.roots
       /** The index of the selected value, or −1. Sums and averages have none. */
       const pick = (document: number): number => {
@@ -286,16 +295,16 @@ export function sorterFor(context: QueryContext, order: SortOrder, rank = 0): So
           if (value === value) return sign * value
           return missingNumber === undefined ? missingKey : sign * missingNumber.high
         },
-        ...((lows || isNanos) &&
+        ...((lows || isNanos || missingLow !== 0) &&
           !isCombined && {
             low: (document: number) => {
               const at = pick(document)
-              return at === -1 ? 0 : sign * (lows?.[at] ?? 0)
+              return sign * (at === -1 ? missingLow : (lows?.[at] ?? 0))
             },
           }),
         value: (document) => {
           const value = numberOf(document)
-          if (value !== value) return missingNumber?.high ?? null
+          if (value !== value) return missingNumber ? exactNumber(missingNumber.high, missingLow) : null
           if (isCombined) return combined(document)
           if (isNanos) {
             return BigInt(value) * 1_000_000n + BigInt(lows?.[pick(document)] ?? 0)

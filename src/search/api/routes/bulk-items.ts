@@ -39,7 +39,8 @@ export class BulkItems {
     let text = pieces[0]
     for (let piece = 1; piece < pieces.length; piece += 2) {
       const name = pieces[piece]
-      text += (name === 'id' ? JSON.stringify(written.id) : name === 'version' ? written.version : written.seqNo) + pieces[piece + 1]
+      text +=
+        (name === 'id' ? JSON.stringify(written.id) : name === 'version' ? String(written.version) : written.seqNo) + pieces[piece + 1]
     }
     this.#items[at] = new JsonText(text)
   }

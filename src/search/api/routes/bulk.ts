@@ -14,6 +14,7 @@ import {
   deleteDocument,
   deletionIndex,
   indexDocument,
+  versionIn,
   versionTypeOf,
   writeIndex,
   type WriteOptions,
@@ -90,7 +91,7 @@ function actionOf(line: string, number: number, request: ApiRequest): Action | u
     options: {
       isNewId: id === undefined,
       routing: text(meta.routing ?? meta._routing) ?? request.text('routing'),
-      version: number_(meta.version ?? meta._version),
+      version: versionIn(meta.version ?? meta._version),
       versionType: versionTypeOf(text(meta.version_type ?? meta._version_type)),
       ifSeqNo: number_(meta.if_seq_no),
       ifPrimaryTerm: number_(meta.if_primary_term),

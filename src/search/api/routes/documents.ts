@@ -16,6 +16,7 @@ import {
   deletionIndex,
   indexDocument,
   readDocument,
+  versionIn,
   versionTypeOf,
   writeIndex,
   type WriteOptions,
@@ -45,7 +46,7 @@ function writeOptions(request: ApiRequest): WriteOptions {
   const options = {
     isNewId: request.text('id') === undefined,
     routing: request.text('routing'),
-    version: request.int('version'),
+    version: versionIn(request.text('version')),
     versionType: versionTypeOf(request.text('version_type')),
     ifSeqNo: request.int('if_seq_no'),
     ifPrimaryTerm: request.int('if_primary_term'),
@@ -129,7 +130,7 @@ interface Reading {
   readonly routing: string | undefined
   readonly filter: SourceFilter | undefined
   readonly stored: readonly string[]
-  readonly version?: number
+  readonly version?: WriteOptions['version']
   readonly versionType?: WriteOptions['versionType']
   /** Only documents that searches can see. */
   readonly isRefreshedOnly?: boolean
@@ -177,7 +178,7 @@ function readingOf(request: ApiRequest): Reading {
     routing: request.text('routing'),
     filter: requestedSource(request),
     stored: request.list('stored_fields'),
-    version: request.int('version'),
+    version: versionIn(request.text('version')),
     versionType: versionTypeOf(request.text('version_type')),
     isRefreshedOnly: !request.flag('realtime', true),
   }
@@ -227,7 +228,8 @@ function mget(node: SearchNode, request: ApiRequest): Answer {
         try {
           const index = readIndex(node, name)
           refreshAfterWrite(request, [index])
-          return documentBody(node, index, id, { ...general, routing, stored, filter: sourceFilterOf(doc._source) ?? general.filter })
+          const filter = sourceFilterOf(doc._source) ?? general.filter
+          return documentBody(node, index, id, { ...general, routing, stored, filter, version: versionIn(doc.version) })
         } catch (error) {
           if (!(error instanceof SearchError)) throw error
           return { _index: name, _id: id, error: (error.response() as { error: unknown }).error }
