@@ -79,7 +79,7 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
   })
   /** Resolves with false if the lines have not arrived in time. */
   const arrived = async (isWanted: (line: number) => boolean, limitMs: number): Promise<boolean> => {
-    for (const until = world.now + limitMs; world.now < until; await world.sleep(1_000))
+    for (const since = world.now; world.now < since + limitMs; await world.sleep(1_000 + (world.now - since) / 2))
       if (!laws.missing(await arrivals()).some(isWanted)) return true
     return false
   }
@@ -116,21 +116,19 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
         },
         diskFills: async ({ machine, restart }, lastsMs) => {
           const isProgram = programs.some((program) => program.machine === machine)
-          const fill = (): void => {
-            machine.disk.failure = ({ kind, path }) =>
-              ['write', 'create', 'makeDirectory'].includes(kind) && !path.startsWith(logFolder) ? 'ENOSPC' : undefined
-          }
-          fill()
+          // The log has a disk of its own. A reserve has its blocks already.
+          const needsRoom = (path: string): boolean => !path.startsWith(logFolder) && !path.endsWith('.reserve')
+          machine.disk.failure = ({ kind, path }) =>
+            ['write', 'create', 'makeDirectory'].includes(kind) && needsRoom(path) ? 'ENOSPC' : undefined
           await world.sleep(lastsMs / 2)
-          // A shipper that cannot write down its batches warns that a crash would double them in Kafka.
-          if (isProgram && !(zookeeper && machine === shipper.machine) && random.chance(0.5)) {
+          if (isProgram && random.chance(0.5)) {
             machine.kill()
             restart()
           }
           await world.sleep(lastsMs / 2)
           machine.disk.failure = () => undefined
           // The programs of the pipeline continue by themselves. Kafka and ZooKeeper give up, as Apache's do.
-          if (isProgram) return world.sleep(3_000)
+          if (isProgram) return
           machine.kill()
           restart()
         },
@@ -176,6 +174,7 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
     const writing = writer.run()
     await world.sleep(2_000)
     const running = [writing, rotate(), faults.run()]
+    for (const work of running) work.catch(fail)
     await world.sleep(faultyMs)
     isOver = true
     wrongShare = 0
@@ -242,7 +241,7 @@ const logstashConf = (servers: string, urls: readonly string[]): string => `
 input {
   kafka {
     bootstrap_servers => "${servers}" topics => "${topic}" codec => json auto_offset_reset => earliest
-    session_timeout_ms => 4000 heartbeat_interval_ms => 1000 auto_commit_interval_ms => 1000
+    session_timeout_ms => 4000 heartbeat_interval_ms => 1000 auto_commit_interval_ms => 1000 max_poll_interval_ms => 20000
   }
 }
 filter { dissect { mapping => { "message" => "line %{number} %{took} %{rest}" } } }

@@ -42,18 +42,19 @@ export class ReservedFile {
     this.#number = newest?.number ?? 0
     return newest?.text ?? text
   }
-  /** The text is on the device when this resolves. Rejects if neither the file nor the reserve takes it. */
-  async write(text: string): Promise<void> {
+  /** The text is on the device when this resolves, in the returned place. Rejects if neither takes it. */
+  async write(text: string): Promise<'file' | 'reserve'> {
     try {
       await this.#disk.replaceFile(this.#path, text)
     } catch (error) {
       if (!(await this.#writeReserve(text).catch(() => false))) throw error
-      return
+      return 'reserve'
     }
     const isUsed = this.#number > 0
     this.#base = checksum(text)
     const size = Buffer.byteLength(text)
     if (isUsed || this.#halfSize < Math.max(halfSizeMin, 2 * size)) await this.#renew(Math.max(halfSizeMin, 4 * size))
+    return 'file'
   }
   async #renew(halfSize: number): Promise<void> {
     try {

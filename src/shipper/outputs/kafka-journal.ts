@@ -10,6 +10,7 @@
  * proves that Kafka has answered this one. That matters because a broker recognizes only the last five batches of a producer.
  */
 import type { Disk, DiskFile } from '../../host/host.ts'
+import { ReservedFile } from '../../tailing/reserved-file.ts'
 import { ShipperConfigError } from '../settings.ts'
 import type { Span } from './output.ts'
 
@@ -67,7 +68,8 @@ class SentBatches {
 export class KafkaJournal {
   readonly #disk: Disk
   readonly #path: string
-  /** Undefined before the first write and after a failed one: the next write replaces the whole file. */
+  readonly #reserved: ReservedFile
+  /** Undefined while lines cannot be appended, such as on a full disk: the next write replaces the whole file. */
   #file: DiskFile | undefined
   #size = 0
   readonly #batches = new SentBatches()
@@ -81,12 +83,14 @@ export class KafkaJournal {
   private constructor(disk: Disk, path: string) {
     this.#disk = disk
     this.#path = path
+    this.#reserved = new ReservedFile(disk, path)
   }
   /** `sent`: batches of earlier processes. Needs no free space. */
   static async open(disk: Disk, path: string): Promise<{ journal: KafkaJournal; sent: readonly SentBatch[] }> {
-    const found = (await disk.facts(path)) ? read(String(await disk.readFile(path)), path) : []
     const journal = new KafkaJournal(disk, path)
-    for (const batch of found) journal.#batches.add(batch)
+    for (const batch of read((await journal.#reserved.read()) ?? '', path)) journal.#batches.add(batch)
+    // This reserves room. If it fails, the first batch tries again and reports it.
+    await journal.#rewrite().catch(() => {})
     return { journal, sent: [...journal.#batches] }
   }
   /** Resolves when the line is on the device. */
@@ -103,14 +107,19 @@ export class KafkaJournal {
   async #write(lines: readonly string[]): Promise<void> {
     this.#next = undefined
     const bytes = Buffer.from(lines.join(''))
+    const file = this.#file
+    if (!file || this.#size + bytes.length > sizeMax) return this.#rewrite()
     try {
-      if (!this.#file || this.#size + bytes.length > sizeMax) return await this.#rewrite()
-      this.#file.writeSync([bytes], this.#size)
+      file.writeSync([bytes], this.#size)
+      await file.sync()
       this.#size += bytes.length
-      await this.#file.sync()
-    } catch (error) {
-      await this.#closeFile()
-      throw error
+    } catch {
+      // The reserve counts only for the content that the file has on the device.
+      await file
+        .truncate(this.#size)
+        .then(() => file.sync())
+        .catch(() => {})
+      await this.#rewrite()
     }
   }
   settled(span: Span): void {
@@ -123,11 +132,11 @@ export class KafkaJournal {
     this.#settled = []
   }
   async #rewrite(): Promise<void> {
-    const bytes = Buffer.from(head + Array.from(this.#batches, lineOf).join(''))
+    const text = head + Array.from(this.#batches, lineOf).join('')
     await this.#closeFile()
-    await this.#disk.replaceFile(this.#path, bytes)
+    if ((await this.#reserved.write(text)) === 'reserve') return
     this.#file = await this.#disk.open(this.#path, 'write')
-    this.#size = bytes.length
+    this.#size = Buffer.byteLength(text)
   }
   async #closeFile(): Promise<void> {
     const file = this.#file
