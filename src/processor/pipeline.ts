@@ -9,6 +9,7 @@ import { PipelineConfigError } from './language/config-error.ts'
 import { outputs } from './outputs/table.ts'
 import type { Deliver } from './deliver.ts'
 import type { CountingIo, Input, Output, PluginIo } from './plugin-io.ts'
+import { portionsOf } from './portions.ts'
 import type { PersistedQueue } from './queue/persisted-queue.ts'
 import { Section, type PluginCounts } from './section.ts'
 import { Settings } from './settings.ts'
@@ -185,9 +186,11 @@ export class RunningPipeline {
     const done: Event[] = []
     this.#filters.finish(this.#io.watchdog, (event) => done.push(event))
     this.stats.filtered += done.length
-    for (let index = done.length - 1; index >= 0; index--) this.#routes.add(done[index])
-    this.#routes.finish(this.#io.watchdog, () => {})
-    await Promise.all(this.#writeOrder.map((sink) => this.#write(sink)))
+    for (const portion of portionsOf(done)) {
+      for (let index = portion.length - 1; index >= 0; index--) this.#routes.add(portion[index])
+      this.#routes.finish(this.#io.watchdog, () => {})
+      await Promise.all(this.#writeOrder.map((sink) => this.#write(sink)))
+    }
   }
   async #write(sink: Sink): Promise<void> {
     const { taken, counts, output } = sink

@@ -62,3 +62,11 @@ test('the input syslog survives an event in which it cannot set its fields', asy
   )
   expect(await live.arrival(1)).toMatchObject([{ log: 'text', tags: expect.arrayContaining(['_inputexception']) }])
 })
+test('the parts of a long line reach the outputs in portions', async () => {
+  const line = JSON.stringify({ parts: Array.from({ length: 50 }, (_, at) => at), rest: 'x'.repeat(1_000_000) })
+  const sizes: number[] = []
+  const io = liveIo(temporaryFolder(), { stdin: Readable.from([Buffer.from(line)]), stdout: (text) => void sizes.push(text.length) })
+  const config = 'input { stdin { codec => json_lines } } filter { split { field => "parts" } } output { stdout { codec => json_lines } }'
+  await new RunningPipeline(parsePipeline([{ file: 'odd.conf', text: config }]), io).run()
+  expect(sizes.map((size) => Math.floor(size / 1_000_000))).toEqual([17, 17, 16])
+})
