@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { liveIo, port, start, temporaryFolder } from './live.ts'
@@ -21,6 +22,13 @@ test('an event that the index rejects can be read from the dead letter queue', a
     { io },
   )
   expect(await reader.arrival(1)).toMatchObject([{ message: 'refuse me', reason: expect.stringContaining('mapper_parsing_exception') }])
+})
+
+test('an event whose fields make upsert invalid JSON is a dead letter', async () => {
+  const io = liveIo(temporaryFolder())
+  const settings = `hosts => ["${store.url}"] index => "x" action => "update" document_id => "1" upsert => '{"a":%{message}}'`
+  await start(`input { generator { lines => ["no number"] count => 1 } } output { opensearch { ${settings} } }`, { io }).ended
+  expect(readFileSync(io.deadLetters.path, 'utf8')).toContain('the event cannot become a document')
 })
 
 test('the output http sends events to the input http, with an id from the filter uuid', async () => {

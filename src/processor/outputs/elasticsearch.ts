@@ -76,6 +76,13 @@ export const elasticsearch: OutputFactory = (settings, io) => {
     const name = stream ? stream.nameFor(event) : index.of(event)
     if (name.includes('%{')) return `the event lacks a field for the index name ${name}`
     const fields = stream ? stream.withNames(event.fields) : event.fields
+    let source: string
+    try {
+      source = kind === 'delete' ? '' : kind === 'update' ? update(event) : writeJson(fields)
+    } catch (error) {
+      // The fields in `upsert` can make it invalid JSON.
+      return `the event cannot become a document: ${(error as Error).message}`
+    }
     return {
       action: kind,
       index: name,
@@ -86,7 +93,7 @@ export const elasticsearch: OutputFactory = (settings, io) => {
       ...(kind === 'update' && { retryOnConflict }),
       id: idOf(event, kind),
       hasReadingTime: event.hasReadingTime,
-      source: kind === 'delete' ? '' : kind === 'update' ? update(event) : writeJson(fields),
+      source,
     }
   }
   return {
