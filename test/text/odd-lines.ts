@@ -67,7 +67,7 @@ const withText = (text: string): string => JSON.stringify({ a: text })
 
 /** Lines of JSON, with the odd value mostly in the field `a`. */
 export const oddLines = (count: number): string[] => [
-  ...fc.sample(object, count),
+  ...fc.sample(object, { numRuns: count, seed: 1 }),
   ...scalars.map((scalar) => `{"a":${scalar}}`),
   ...[depthMax - 1, 20_000].flatMap((depth) =>
     [nested(depth, '[', ']'), nested(depth, '{"a":', '}')].flatMap((deep) => [`{"a":${deep}}`, withText(deep)]),
