@@ -30,11 +30,11 @@ const figure = (events, seconds) => Math.round(events / seconds).toLocaleString(
 
 export async function benchProcessor({ quick }) {
   const dist = (path) => import(new URL(`../dist/${path}`, import.meta.url).href)
-  const { Event } = await dist('processor/event/event.js')
-  const { FieldReferences } = await dist('processor/event/field-reference.js')
-  const { parsePipeline } = await dist('processor/language/parse.js')
-  const { Section } = await dist('processor/section.js')
-  const { filterOf } = await dist('processor/filter-plugin.js')
+  const { Event } = await dist('pipeline/processor/event/event.js')
+  const { FieldReferences } = await dist('pipeline/processor/event/field-reference.js')
+  const { parsePipeline } = await dist('pipeline/processor/language/parse.js')
+  const { Section } = await dist('pipeline/processor/section.js')
+  const { filterOf } = await dist('pipeline/processor/filter-plugin.js')
   const { TimeZones } = await dist('wire/time-zones.js')
   const { silentLogger } = await dist('host/logger.js')
   const context = {

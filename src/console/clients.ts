@@ -1,5 +1,5 @@
 /** Connections to the servers that the console shows. They open with the first request, and close after a time without requests. */
-import { ElasticClient } from '../elastic/client.ts'
+import { ElasticClient } from '../pipeline/elastic/client.ts'
 import type { Host } from '../host/host.ts'
 import type { HttpClient } from '../host/http.ts'
 import { KafkaClient } from '../kafka/client/client.ts'

@@ -1,6 +1,6 @@
 /** One run of the log pipeline with faults: a log file → shipper → Kafka → processor → search server, or from the shipper to the index. */
-import { ElasticClient } from '../elastic/client.ts'
-import { objectIn } from '../elastic/responses.ts'
+import { ElasticClient } from '../pipeline/elastic/client.ts'
+import { objectIn } from '../pipeline/elastic/responses.ts'
 import { KafkaClient } from '../kafka/client/client.ts'
 import { CreateTopics } from '../kafka/protocol/create-topics.ts'
 import { DeleteTopics } from '../kafka/protocol/delete-topics.ts'

@@ -93,14 +93,20 @@ export const doors: readonly Door[] = [
     because: 'what brokers cannot show, such as a deletion that is stuck, is in their znodes',
   },
 
-  { room: 'elastic', may: [] },
-  { room: 'lumberjack', may: [] },
-  { room: 'tailing', may: [] },
-  { room: 'shipper', may: ['elastic', 'lumberjack', 'tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
-  { room: 'audit', may: ['elastic', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
+  { room: 'pipeline/elastic', may: [] },
+  { room: 'pipeline/lumberjack', may: [] },
+  { room: 'pipeline/tailing', may: [] },
+  {
+    room: 'pipeline/shipper',
+    may: ['pipeline/elastic', 'pipeline/lumberjack', 'pipeline/tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'],
+  },
+  { room: 'pipeline/audit', may: ['pipeline/elastic', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
   { room: 'search', may: [] },
-  { room: 'processor', may: ['elastic', 'lumberjack', 'tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
-  { room: 'console', may: ['kafka/admin', 'kafka/client', 'kafka/protocol', 'zookeeper/client', 'elastic', 'security'] },
+  {
+    room: 'pipeline/processor',
+    may: ['pipeline/elastic', 'pipeline/lumberjack', 'pipeline/tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'],
+  },
+  { room: 'console', may: ['kafka/admin', 'kafka/client', 'kafka/protocol', 'zookeeper/client', 'pipeline/elastic', 'security'] },
   {
     room: 'cli',
     may: [
@@ -123,11 +129,11 @@ export const doors: readonly Door[] = [
       'zookeeper/storage',
       'zookeeper/server',
       'zookeeper/security',
-      'processor',
-      'shipper',
+      'pipeline/processor',
+      'pipeline/shipper',
       'search',
-      'audit',
-      'elastic',
+      'pipeline/audit',
+      'pipeline/elastic',
       'console',
     ],
     because:

@@ -20,7 +20,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { Store } from '../processor/store.ts'
+import { Store } from '../pipeline/processor/store.ts'
 import { run, until } from './process.ts'
 import { unique } from './programs.ts'
 import { program, useCluster } from './target.ts'

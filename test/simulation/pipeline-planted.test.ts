@@ -1,15 +1,15 @@
 /** Bugs in the real programs of the log pipeline, and the laws that find them. */
 import { expect, test } from 'vitest'
-import { bulkBody, type BulkAction } from '../../src/elastic/bulk.ts'
-import { ElasticClient } from '../../src/elastic/client.ts'
-import { withoutMarks } from '../../src/elastic/document-ids.ts'
-import { OneCluster } from '../../src/elastic/one-cluster.ts'
+import { bulkBody, type BulkAction } from '../../src/pipeline/elastic/bulk.ts'
+import { ElasticClient } from '../../src/pipeline/elastic/client.ts'
+import { withoutMarks } from '../../src/pipeline/elastic/document-ids.ts'
+import { OneCluster } from '../../src/pipeline/elastic/one-cluster.ts'
 import { Fetcher, type Position } from '../../src/kafka/client/fetcher.ts'
-import { Counts } from '../../src/shipper/counts.ts'
+import { Counts } from '../../src/pipeline/shipper/counts.ts'
 import { SimulatedFile } from '../../src/simulation/disk.ts'
 import { runPipeline } from '../../src/simulation/pipeline-run.ts'
 import type { RunOptions } from '../../src/simulation/run.ts'
-import { Follower } from '../../src/tailing/follower.ts'
+import { Follower } from '../../src/pipeline/tailing/follower.ts'
 import { lawBroken, withBug } from './planted.ts'
 
 const find = (options: Partial<RunOptions>) => (): Promise<string> => lawBroken(runPipeline, 30, { faultyMs: 10_000, ...options })

@@ -2,7 +2,15 @@
 import { readFileSync } from 'node:fs'
 import { isAbsolute, join, resolve } from 'node:path'
 import { globSync } from 'tinyglobby'
-import { expanded, isTree, merged, readSettings, readSettingsList, type Setting, type SettingTree } from '../../shipper/settings.ts'
+import {
+  expanded,
+  isTree,
+  merged,
+  readSettings,
+  readSettingsList,
+  type Setting,
+  type SettingTree,
+} from '../../pipeline/shipper/settings.ts'
 import { decodeText } from '../../wire/text-file.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import type { FilebeatOptions } from './filebeat-options.ts'

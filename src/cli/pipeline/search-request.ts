@@ -1,7 +1,7 @@
 /** The requests of `ottla search`: for the newest matching lines, and for the histogram. */
 import type { Numeric } from '../../text/numbers.ts'
 import { readJson } from '../../text/json.ts'
-import type { ElasticClient } from '../../elastic/client.ts'
+import type { ElasticClient } from '../../pipeline/elastic/client.ts'
 import { KqlSyntaxError, parseKql, type KqlField } from '../../search/query-strings/kql.ts'
 import { UsageError } from '../tool/usage-error.ts'
 

@@ -1,6 +1,6 @@
 /** `ottla search`: searches log lines on a search server, and prints them with a histogram. */
 import { writeJson } from '../../text/json.ts'
-import { ElasticClient } from '../../elastic/client.ts'
+import { ElasticClient } from '../../pipeline/elastic/client.ts'
 import { nodeHttpClient } from '../../host/node-http.ts'
 import { helpText, OptionError, Options } from '../tool/options.ts'
 import { searchOptions } from './search-options.ts'
