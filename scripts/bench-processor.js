@@ -35,7 +35,7 @@ export async function benchProcessor({ quick }) {
   const { parsePipeline } = await dist('pipeline/processor/language/parse.js')
   const { Section } = await dist('pipeline/processor/section.js')
   const { filterOf } = await dist('pipeline/processor/filter-plugin.js')
-  const { TimeZones } = await dist('wire/time-zones.js')
+  const { TimeZones } = await dist('text/time-zones.js')
   const { silentLogger } = await dist('host/logger.js')
   const context = {
     references: new FieldReferences(),

@@ -1,6 +1,6 @@
 /** The layout of a cluster on one machine: processes, ports, folders and configuration files. */
 import { join } from 'node:path'
-import { hostPort } from './wire/host-port.ts'
+import { hostPort } from './text/host-port.ts'
 
 interface BrokerPlace {
   id: number

@@ -16,7 +16,7 @@ import { Broker } from './kafka/broker/broker.ts'
 import { readBrokerConfig, type BrokerSettings } from './kafka/config/broker-settings.ts'
 import { noticeLines } from './kafka/config/notices.ts'
 import { bootstrapServers, plansOf, requiredLogins, zookeeperConnect, type ClusterRecord } from './cluster-layout.ts'
-import { parseProperties, type PropertyEntry } from './wire/properties.ts'
+import { parseProperties, type PropertyEntry } from './text/properties.ts'
 import { parseZooCfg } from './zookeeper/server/config.ts'
 import { ZooKeeperServer } from './zookeeper/server/server.ts'
 

@@ -1,5 +1,5 @@
 /** The `ottla` command. */
-import { nearest } from '../wire/near.ts'
+import { nearest } from '../text/near.ts'
 import { fail } from './tool/failure.ts'
 import { commands, helpText } from './help.ts'
 import { endWithNpm } from './tool/npm-shell.ts'

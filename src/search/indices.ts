@@ -13,7 +13,7 @@ import { IndexFiles, type IndexFilesParts, type Metadata } from './index-files.t
 import { flatSettings } from './index-settings.ts'
 import { isPattern, listOf, matches, wildcard } from './names.ts'
 import { Index, type Alias, type IndexTools } from './searchable-index.ts'
-import { TimeZones } from '../wire/time-zones.ts'
+import { TimeZones } from '../text/time-zones.ts'
 import { mergeMappings } from './templates/merge.ts'
 import { readTemplateBody } from './templates/templates.ts'
 

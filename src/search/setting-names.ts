@@ -1,5 +1,5 @@
 /** The names of index settings in Elasticsearch 7 to 9, with X-Pack, and in OpenSearch. Most have no effect here. */
-import { nearest } from '../wire/near.ts'
+import { nearest } from '../text/near.ts'
 import { illegalArgument } from './api/errors.ts'
 
 const words = (text: string): string[] => text.trim().split(/\s+/)

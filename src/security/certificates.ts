@@ -1,7 +1,7 @@
 /** Issues X.509 certificates (RFC 5280) for TLS: of an authority, and of servers. The keys are on the curve P-256. */
 import { createHash, createPublicKey, sign, X509Certificate, type KeyObject } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
-import { isoTime } from '../wire/calendar.ts'
+import { isoTime } from '../text/calendar.ts'
 
 interface CertificateWish {
   /** The common name. */

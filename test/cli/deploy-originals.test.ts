@@ -7,7 +7,7 @@ import { jvmFlagsOf, optionsOf, optionsScript, withOverrides } from '../../src/c
 import { ownerOf, type ProcessFacts, type UnitFacts } from '../../src/cli/deploy/original-owner.ts'
 import { dataFoldersOf, servicesOf, withOriginals } from '../../src/cli/deploy/services.ts'
 import { settingFaults } from '../../src/cli/deploy/setting-faults.ts'
-import { parseProperties } from '../../src/wire/properties.ts'
+import { parseProperties } from '../../src/text/properties.ts'
 
 /** `line`: the programs from the child of systemd down to the server, with the ids 10, 11, … `beside`: other children of systemd. */
 function owner(group: string, line: string[], unit: UnitFacts = {}, beside: string[] = []) {

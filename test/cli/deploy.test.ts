@@ -14,7 +14,7 @@ import { ensembleFault, planExchange, planRestart, planSteps, stepText, type Hos
 import { portsOf, servicesOf, withOriginals, zookeeperConnect, type Service } from '../../src/cli/deploy/services.ts'
 import { settingFaults } from '../../src/cli/deploy/setting-faults.ts'
 import { remoteCommand } from '../../src/cli/deploy/ssh-host.ts'
-import { parseProperties } from '../../src/wire/properties.ts'
+import { parseProperties } from '../../src/text/properties.ts'
 import { runTool } from './tool-run.ts'
 
 const three = clusterOfNames('kafka1,kafka2,kafka3')

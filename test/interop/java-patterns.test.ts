@@ -6,8 +6,8 @@ import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { LoginSettingError } from '../../src/kafka/client/login-setting-error.ts'
 import { principalRules } from '../../src/kafka/security/principal-rules.ts'
-import { JavaPattern, JavaPatternError } from '../../src/wire/java-pattern/java-pattern.ts'
-import { javaPatterns, replacements, texts } from '../wire/java-patterns.ts'
+import { JavaPattern, JavaPatternError } from '../../src/text/java-pattern/java-pattern.ts'
+import { javaPatterns, replacements, texts } from '../text/java-patterns.ts'
 import { describeWith, java } from './programs.ts'
 
 /** Null for what Java refuses, too, and undefined for what is refused by name. */

@@ -11,7 +11,7 @@ import { TermTable } from '../../src/search/engine/term-table.ts'
 import { DocumentParser } from '../../src/search/mapping/document-parser.ts'
 import { Mapping } from '../../src/search/mapping/mapping.ts'
 import type { ParsedDocument } from '../../src/search/mapping/parsed-document.ts'
-import { TimeZones } from '../../src/wire/time-zones.ts'
+import { TimeZones } from '../../src/text/time-zones.ts'
 import { nodeWatchdog } from '../../src/host/node-watchdog.ts'
 
 const limits = () => ({ totalFields: 1000, depth: 20, nestedFields: 50, fieldNameLength: Infinity, nestedObjects: 100 })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { rounding } from '../../src/search/aggregation/rounding.ts'
 import { DateFormats } from '../../src/search/dates/date-format.ts'
-import { TimeZones } from '../../src/wire/time-zones.ts'
+import { TimeZones } from '../../src/text/time-zones.ts'
 
 const formats = new DateFormats(new TimeZones())
 

@@ -1,6 +1,6 @@
 /** Reads `cluster.yml`, or the host names of `--hosts`, and refuses what a shell or a configuration file could misread. */
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml'
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { UsageError } from '../tool/usage-error.ts'
 
 export type Settings = Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 /** Gives each host its numbers, and decides which hosts run ZooKeeper. Numbers that hosts have stay, because data belongs to them. Pure. */
-import { parseProperties } from '../../wire/properties.ts'
+import { parseProperties } from '../../text/properties.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import type { Cluster, ClusterHost } from './cluster-file.ts'
 import { configFileOf, type Member, type Originals } from './services.ts'

@@ -1,5 +1,5 @@
 /** Plans the steps from the state of the hosts to the wanted one. Pure. */
-import { parseProperties } from '../../wire/properties.ts'
+import { parseProperties } from '../../text/properties.ts'
 import { serviceTitles, stampName, type Service, type ServiceName } from './services.ts'
 
 /** A service as the host should have it, and as it is. */

@@ -1,7 +1,7 @@
 /** The files that a host needs for its servers: configuration, `myid`, and a systemd unit or an init script. Pure. */
 import { createHash } from 'node:crypto'
 import { resolve } from 'node:path/posix'
-import { parseProperties } from '../../wire/properties.ts'
+import { parseProperties } from '../../text/properties.ts'
 import { allocatorSettings } from '../tool/allocator.ts'
 import type { Cluster, ClusterHost, Settings } from './cluster-file.ts'
 import { optionsScript, type OriginalOptions } from './original-options.ts'

@@ -1,7 +1,7 @@
 /** Settings that a server would refuse at its start, found before it is stopped for them. */
 import { parseBrokerConfig } from '../../kafka/config/broker-settings.ts'
 import { placeholdersIn } from '../../kafka/config/placeholders.ts'
-import { parseProperties } from '../../wire/properties.ts'
+import { parseProperties } from '../../text/properties.ts'
 import { ConfigError, parseZooCfg } from '../../zookeeper/server/config.ts'
 import { kafkaEnvironmentNotice } from '../kafka/kafka-environment.ts'
 import { UsageError } from '../tool/usage-error.ts'

@@ -1,7 +1,7 @@
 /** Looks for the usual mistakes in the configuration of Kafka brokers. */
 import { describeConfigs } from '../../kafka/admin/configs.ts'
 import type { KafkaClient } from '../../kafka/client/client.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import type { Finding } from './finding.ts'
 import { speakerAt } from './port-speaker.ts'
 

@@ -1,7 +1,7 @@
 /** Looks for the usual mistakes in the configuration of ZooKeeper servers, and for differences between them and the brokers. */
 import type { Host } from '../../host/host.ts'
 import { connectZooKeeper } from '../../kafka/admin/brokers-in-zookeeper.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import { askWord, whyNoAnswer } from '../../zookeeper/client/four-letter-word.ts'
 import type { Finding } from './finding.ts'
 import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'

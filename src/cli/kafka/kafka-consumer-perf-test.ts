@@ -4,7 +4,7 @@ import { GroupConsumer } from '../../kafka/client/group-consumer.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
 import { DateFormat, DateFormatError } from '../../pipeline/processor/event/date-format.ts'
-import { TimeZones } from '../../wire/time-zones.ts'
+import { TimeZones } from '../../text/time-zones.ts'
 import { clientProperties, wordIn } from './client-properties.ts'
 import { clusterClient } from './cluster-client.ts'
 

@@ -4,7 +4,7 @@ import { TransactionalProducer } from '../../kafka/client/transactional-producer
 import type { NewRecord } from '../../kafka/records/record.ts'
 import { helpText, keyValues, OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
-import { linesOfText } from '../../wire/text-file.ts'
+import { linesOfText } from '../../text/text-file.ts'
 import { readUserText } from '../tool/user-file.ts'
 import { clientProperties } from './client-properties.ts'
 import { clusterClient } from './cluster-client.ts'

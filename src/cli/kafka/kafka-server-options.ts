@@ -1,7 +1,7 @@
 /** The command line of kafka-server-start.sh: [-daemon] FILE [--override key=value]… */
 import { existsSync } from 'node:fs'
 import { placeholdersIn } from '../../kafka/config/placeholders.ts'
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { readOverride, readPropertiesFile, shellWordNotice } from '../tool/properties.ts'
 import { UsageError } from '../tool/usage-error.ts'
 

@@ -1,7 +1,7 @@
 /** Turns lines into records like Apache's LineMessageReader, without decoding their bytes. */
 import { isUtf8 } from 'node:buffer'
 import type { NewRecord } from '../../kafka/records/record.ts'
-import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
+import { JavaPattern, JavaPatternError } from '../../text/java-pattern/java-pattern.ts'
 import { OptionError } from '../tool/options.ts'
 
 /** A part of the line is missing. */

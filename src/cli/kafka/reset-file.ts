@@ -2,7 +2,7 @@
  * The CSV files of `kafka-consumer-groups.sh --reset-offsets`: `topic,partition,offset`, or `group,topic,partition,offset` for several
  * groups.
  */
-import { linesOfText } from '../../wire/text-file.ts'
+import { linesOfText } from '../../text/text-file.ts'
 import type { PartitionOffset } from '../../kafka/admin/offset-reset.ts'
 import { OptionError } from '../tool/options.ts'
 import { readUserText } from '../tool/user-file.ts'

@@ -1,5 +1,5 @@
 /** Chooses topics by a Java pattern, like Apache's tools: it must match the whole name, and a comma outside of `{1,3}` means "or". */
-import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
+import { JavaPattern, JavaPatternError } from '../../text/java-pattern/java-pattern.ts'
 import { OptionError } from '../tool/options.ts'
 
 export function topicPattern(text: string): (name: string) => boolean {

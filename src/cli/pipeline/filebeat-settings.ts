@@ -11,7 +11,7 @@ import {
   type Setting,
   type SettingTree,
 } from '../../pipeline/shipper/settings.ts'
-import { decodeText } from '../../wire/text-file.ts'
+import { decodeText } from '../../text/text-file.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import type { FilebeatOptions } from './filebeat-options.ts'
 

@@ -1,5 +1,5 @@
 /** The options of `logstash` as a table, which parsing, the help and `logstash.yml` use. */
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { UsageError } from '../tool/usage-error.ts'
 
 interface Option {

@@ -22,7 +22,7 @@ import { PersistedQueue } from '../../pipeline/processor/queue/persisted-queue.t
 import { durationIn } from '../../pipeline/processor/settings.ts'
 import { logstashHelp, parseLogstashOptions, type LogstashSettings } from './logstash-options.ts'
 import { dataFolder, pipelinesOf, settingsOf, textIn, textsIn, type LogstashPipeline } from './logstash-settings.ts'
-import { TimeZones } from '../../wire/time-zones.ts'
+import { TimeZones } from '../../text/time-zones.ts'
 import { runAsProgram, versionText, type Tool, type ToolIo } from '../tool/tool.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import { packageVersion } from '../tool/version.ts'

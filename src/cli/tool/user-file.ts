@@ -1,6 +1,6 @@
 /** Reads the files that a command line names, in any usual encoding, and explains why a file cannot be read. */
 import { readFileSync } from 'node:fs'
-import { decodeText, TextError, type TextOptions } from '../../wire/text-file.ts'
+import { decodeText, TextError, type TextOptions } from '../../text/text-file.ts'
 import { UsageError } from './usage-error.ts'
 
 const reasons: Readonly<Record<string, string>> = {

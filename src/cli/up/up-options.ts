@@ -1,6 +1,6 @@
 /** The options of `ottla up`, as a table for parsing, help and suggestions. */
-import { nearest } from '../../wire/near.ts'
-import type { PropertyEntry } from '../../wire/properties.ts'
+import { nearest } from '../../text/near.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { readOverride } from '../tool/properties.ts'
 import { UsageError } from '../tool/usage-error.ts'
 

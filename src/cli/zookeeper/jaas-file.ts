@@ -1,5 +1,5 @@
 /** Files for Java's authentication service (JAAS): sections with a name, and login modules in braces. */
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { loginPath } from '../../zookeeper/security/logins.ts'
 import { readUserText } from '../tool/user-file.ts'
 

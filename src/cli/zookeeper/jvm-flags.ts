@@ -1,5 +1,5 @@
 /** Reads the JVM flags in SERVER_JVMFLAGS and the other variables that have a meaning for this server. */
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { jvmVariables } from '../tool/jvm-variables.ts'
 
 /** Properties without the `zookeeper.` prefix. Apache's server does not read them from zoo.cfg, and this one does. */

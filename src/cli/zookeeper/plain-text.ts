@@ -1,5 +1,5 @@
 /** Prints a text file as UTF-8 with line feeds, for scripts that read settings from files saved on any system. */
-import { linesOfText } from '../../wire/text-file.ts'
+import { linesOfText } from '../../text/text-file.ts'
 import { UsageError } from '../tool/usage-error.ts'
 import { readUserText } from '../tool/user-file.ts'
 

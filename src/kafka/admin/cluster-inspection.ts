@@ -1,7 +1,7 @@
 /** Collects the state of a cluster from its brokers and ZooKeeper servers. */
 import type { Host } from '../../host/host.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
 import { askWord, whyNoAnswer } from '../../zookeeper/client/four-letter-word.ts'
 import { KafkaClient } from '../client/client.ts'

@@ -5,7 +5,7 @@
 import type { Connection, Host, Timer } from '../../host/host.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
 import { AuthenticationError, type SaslClient } from '../../security/sasl.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import { MalformedError } from '../../wire/reader.ts'
 import type { Fields } from '../../wire/schema.ts'
 import type { Api, RequestTo, ResponseOf } from '../protocol/api.ts'

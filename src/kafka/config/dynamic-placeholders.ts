@@ -1,5 +1,5 @@
 /** Placeholders in dynamic entries. ZooKeeper stores them as they are written, and each broker resolves them when it applies them. */
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { baseDefinition } from './broker-configs.ts'
 import { placeholdersIn, resolveEntry } from './placeholders.ts'
 import { providersIn, type Providers, type ProviderSources } from './providers.ts'

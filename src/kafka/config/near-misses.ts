@@ -2,7 +2,7 @@
  * Finds the protecting key that an unknown key misspells. Apache's broker ignores such a key, and so runs without the protection. Other
  * unknown keys are common: images turn every variable into one, and guides put the settings of clients into server.properties.
  */
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { brokerConfigs } from './broker-configs.ts'
 import { securityConfigs } from './broker/security.ts'
 

@@ -1,6 +1,6 @@
 /** Remarks about entries that are accepted and have no effect, and the log lines for them. */
-import { nearest } from '../../wire/near.ts'
-import type { PropertyEntry } from '../../wire/properties.ts'
+import { nearest } from '../../text/near.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { brokerConfigs, removedBrokerConfigs } from './broker-configs.ts'
 import { authorizerConfigs } from './broker/security.ts'
 import { where } from './refusal.ts'

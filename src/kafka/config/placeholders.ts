@@ -2,7 +2,7 @@
  * Replaces the placeholders `${PROVIDER:[PATH:]NAME}` in settings, like Apache's `ConfigTransformer`. That one leaves a placeholder that
  * it cannot resolve in the value, where it becomes a password. Here it is refused.
  */
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { isProviderKey, ProviderError, providersIn, valueSizeMax, type Providers, type ProviderSources } from './providers.ts'
 import { where, type ConfigRefusal } from './refusal.ts'
 

@@ -7,7 +7,7 @@ import type { Part } from './definition.ts'
 import { parseEndpoints, parseProtocolMap } from './endpoints.ts'
 import { protectingKeyNear } from './near-misses.ts'
 import { where, type ConfigRefusal } from './refusal.ts'
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 
 type TextOf = (key: string) => string | undefined
 

@@ -1,9 +1,9 @@
 /** Apache's config providers, which supply the values of placeholders: from a properties file, a folder of files or the environment. */
 import { isAbsolute, join, normalize, relative, sep } from 'node:path'
 import type { Disk } from '../../host/host.ts'
-import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
-import { parseProperties, type PropertyEntry } from '../../wire/properties.ts'
-import { decodeText, TextError } from '../../wire/text-file.ts'
+import { JavaPattern, JavaPatternError } from '../../text/java-pattern/java-pattern.ts'
+import { parseProperties, type PropertyEntry } from '../../text/properties.ts'
+import { decodeText, TextError } from '../../text/text-file.ts'
 import { invalid, type ConfigRefusal } from './refusal.ts'
 
 export interface ProviderSources {

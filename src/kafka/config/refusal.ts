@@ -1,6 +1,6 @@
 /** The errors of a configuration as data, with the same text in the log, on the terminal and in responses. */
 import { readValue, type Definition, type ReadValue } from './definition.ts'
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 
 export interface ConfigRefusal {
   key: string

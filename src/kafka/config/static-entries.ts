@@ -1,5 +1,5 @@
 /** Judges each entry of server.properties by itself, with its placeholders resolved: refused, accepted, or without effect. */
-import type { PropertyEntry } from '../../wire/properties.ts'
+import type { PropertyEntry } from '../../text/properties.ts'
 import { baseDefinition } from './broker-configs.ts'
 import { authorizerConfigs } from './broker/security.ts'
 import type { Definition } from './definition.ts'

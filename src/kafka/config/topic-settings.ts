@@ -1,7 +1,7 @@
 /** A topic's configuration: the topic's own entries, then the broker's values as defaults. */
 import type { BrokerConfig, BrokerKey } from './broker-configs.ts'
 import { normalText, readValue, type Definition } from './definition.ts'
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { readEntry, type ConfigRefusal } from './refusal.ts'
 import { topicConfigs, topicDefinition, topicSynonyms, type TopicConfig, type TopicKey } from './topic-configs.ts'
 

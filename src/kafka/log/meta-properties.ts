@@ -3,7 +3,7 @@
  *
  *     #\n #<date>\n broker.id=<n>\n version=0\n cluster.id=<22 characters>\n
  */
-import { javaDate } from '../../wire/java-date.ts'
+import { javaDate } from '../../text/java-date.ts'
 import { CorruptFileError } from './corrupt-file-error.ts'
 
 export interface MetaProperties {

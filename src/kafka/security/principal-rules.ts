@@ -1,5 +1,5 @@
 /** `ssl.principal.mapping.rules`: how the name in a certificate becomes the name of a user (`SslPrincipalMapper`). */
-import { JavaPattern, JavaPatternError } from '../../wire/java-pattern/java-pattern.ts'
+import { JavaPattern, JavaPatternError } from '../../text/java-pattern/java-pattern.ts'
 import { LoginSettingError } from '../client/login-setting-error.ts'
 
 /** The user for the name in a certificate. Undefined if no rule applies. */

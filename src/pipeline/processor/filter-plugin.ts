@@ -1,5 +1,5 @@
 /** Creates the filter that a configuration names, with the settings that all filters share. */
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { decorationOf, type Filter, type PipelineContext } from './filter.ts'
 import { filters } from './filters/table.ts'
 import type { PluginNode } from './language/ast.ts'

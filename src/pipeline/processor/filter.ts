@@ -3,7 +3,7 @@ import type { Logger, UserCodeRunner, Watchdog } from '../../host/host.ts'
 import type { Event, Value } from './event/event.ts'
 import type { FieldReferences } from './event/field-reference.ts'
 import { Template, textOf } from './event/template.ts'
-import type { TimeZones } from '../../wire/time-zones.ts'
+import type { TimeZones } from '../../text/time-zones.ts'
 import type { Settings } from './settings.ts'
 
 export interface PipelineContext {

@@ -1,6 +1,6 @@
 /** The monitoring API on port 9600, with the field names of Logstash. */
 import type { HttpCall, HttpListener, HttpReply, HttpServer } from '../../host/http.ts'
-import { isoTime } from '../../wire/calendar.ts'
+import { isoTime } from '../../text/calendar.ts'
 import type { PipelineState, Pipelines } from './pipelines.ts'
 import type { PluginCounts } from './section.ts'
 

@@ -2,7 +2,7 @@
  * The settings of one plugin. They are read by name and checked. `finish` refuses settings that the plugin has not read, with file and
  * line, so that a misspelt name is never ignored.
  */
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { javaHashCode } from '../../wire/java-hash.ts'
 import type { Place, PluginNode, Setting } from './language/ast.ts'
 import { PipelineConfigError } from './language/config-error.ts'

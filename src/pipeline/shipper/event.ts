@@ -1,7 +1,7 @@
 /** An event with the fields that Filebeat gives it. */
 import { depthMax, putMember, writeJson } from '../../text/json.ts'
 import { Float } from '../../text/numbers.ts'
-import { isoTime } from '../../wire/calendar.ts'
+import { isoTime } from '../../text/calendar.ts'
 import type { Fields, Value } from './value.ts'
 
 export type { Fields, Value } from './value.ts'

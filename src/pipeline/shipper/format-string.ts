@@ -1,5 +1,5 @@
 /** Texts with references to fields: `%{[fields.type]}`, `%{[agent.version]:none}`, `%{+yyyy.MM.dd}` (the event's time). */
-import { isoTime } from '../../wire/calendar.ts'
+import { isoTime } from '../../text/calendar.ts'
 import { fieldAt, textOf, type ShippedEvent } from './event.ts'
 
 /** Returns undefined if a field without a default is missing. */

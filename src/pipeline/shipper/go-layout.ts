@@ -1,6 +1,6 @@
 /** Go's date layouts: `2006-01-02T15:04:05Z07:00` shows how the second of January 2006 is written. `UNIX` and `UNIX_MS` are numbers. */
 import { isNumeric } from '../../text/numbers.ts'
-import { civilOf, dayOf, daysIn, msMax, msOfDay } from '../../wire/calendar.ts'
+import { civilOf, dayOf, daysIn, msMax, msOfDay } from '../../text/calendar.ts'
 import type { Value } from './event.ts'
 
 type Layout = (value: Value) => { ms: number; isLocal: boolean } | undefined

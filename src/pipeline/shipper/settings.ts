@@ -5,7 +5,7 @@
 import { isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Node } from 'yaml'
 import { writeJson } from '../../text/json.ts'
 import { integerOf } from '../../text/numbers.ts'
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 
 export class ShipperConfigError extends Error {}
 

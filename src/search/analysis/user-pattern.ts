@@ -1,6 +1,6 @@
 /** Regular expressions in index settings and mappings. Users write them in Java's syntax, and they can run away. */
 import type { Watchdog } from '../../host/host.ts'
-import { JavaPattern, JavaPatternError, quoted } from '../../wire/java-pattern/java-pattern.ts'
+import { JavaPattern, JavaPatternError, quoted } from '../../text/java-pattern/java-pattern.ts'
 import { illegalArgument } from '../api/errors.ts'
 
 const limitMs = 2_000

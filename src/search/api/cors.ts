@@ -1,6 +1,6 @@
 /** Elasticsearch's `http.cors.*`: the web pages of other origins that may use the server. */
 import type { HttpCall, HttpReply } from '../../host/http.ts'
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { listOf } from '../names.ts'
 
 const defaults: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 /** Refuses members of a body that the API does not know, with their place in the text. */
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { SearchError } from './errors.ts'
 import { placeOfKey } from './json-position.ts'
 import type { ApiRequest } from './request.ts'

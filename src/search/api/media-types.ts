@@ -7,7 +7,7 @@ import { readCbor } from './cbor.ts'
 import { SearchError } from './errors.ts'
 import { readSmile } from './smile.ts'
 import { yamlBytesMax } from './limits.ts'
-import { decodeText } from '../../wire/text-file.ts'
+import { decodeText } from '../../text/text-file.ts'
 
 type Format = 'json' | 'yaml' | 'cbor' | 'smile'
 

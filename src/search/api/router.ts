@@ -1,6 +1,6 @@
 /** Finds the handler of a request among the tables of `routes/`, and checks its parameters. */
 import type { SearchNode } from '../node.ts'
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { illegalArgument } from './errors.ts'
 import type { ApiRequest } from './request.ts'
 

@@ -1,5 +1,5 @@
 /** Date math: `now-1d/d`, `2026-01-01||+1M`. */
-import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../../wire/calendar.ts'
+import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../../text/calendar.ts'
 import { illegalArgument, SearchError } from '../api/errors.ts'
 import type { DateFormat, DateFormats, Moment } from './date-format.ts'
 

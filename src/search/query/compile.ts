@@ -1,5 +1,5 @@
 /** Compiles the query DSL to a query that can run: finds each type of query in its table. */
-import { nearest } from '../../wire/near.ts'
+import { nearest } from '../../text/near.ts'
 import { parsingError, SearchError } from '../api/errors.ts'
 import { placeOfKey } from '../api/json-position.ts'
 import type { Searcher } from '../engine/searcher.ts'

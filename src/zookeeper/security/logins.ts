@@ -7,7 +7,7 @@
 import { digestMd5Client, digestMd5Server, type DigestMd5Server } from '../../security/digest-md5.ts'
 import { JaasError, parseLoginFile, type LoginModule } from '../../security/jaas.ts'
 import type { SaslClient } from '../../security/sasl.ts'
-import { decodeText, TextError } from '../../wire/text-file.ts'
+import { decodeText, TextError } from '../../text/text-file.ts'
 import { SecuritySettingError } from './setting-error.ts'
 
 interface LoginFile {

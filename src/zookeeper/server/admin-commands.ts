@@ -4,7 +4,7 @@ import { ensembleCommands } from './admin-ensemble.ts'
 import type { ClientConnection } from './connection.ts'
 import { hex } from './hex.ts'
 import type { ServerFacts } from './facts.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import type { Latency } from '../../metrics/latency.ts'
 import { digestVersion } from '../znodes/digest.ts'
 

@@ -1,5 +1,5 @@
 /** The AdminServer's commands for members of an ensemble. The results of a standalone server are those of Apache's. */
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import { counterOf, epochOf } from '../protocol/zxid.ts'
 import type { PeerAddress } from '../zab/quorum-config.ts'
 import type { AdminCommand } from './admin-command.ts'

@@ -8,8 +8,8 @@
  */
 import { resolve } from 'node:path'
 import type { Disk } from '../../host/host.ts'
-import { parseProperties } from '../../wire/properties.ts'
-import { decodeText } from '../../wire/text-file.ts'
+import { parseProperties } from '../../text/properties.ts'
+import { decodeText } from '../../text/text-file.ts'
 import type { ConfigKeeper } from '../zab/configurations.ts'
 import { isWildcard } from '../zab/election-handshake.ts'
 import { formatDynamicFile, parseQuorumConfig, QuorumConfigError, type QuorumConfig, type QuorumServer } from '../zab/quorum-config.ts'

@@ -27,7 +27,7 @@ import {
   type ConfigName,
 } from './config-table.ts'
 import { isWeakened, nearMissOf, settingOf } from './weakenings.ts'
-import { parseProperties, type PropertyEntry } from '../../wire/properties.ts'
+import { parseProperties, type PropertyEntry } from '../../text/properties.ts'
 
 export { ConfigError, type EnsembleConfig }
 

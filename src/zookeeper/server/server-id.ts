@@ -1,7 +1,7 @@
 /** The file `myid` in the data folder: which of the server lines belongs to this server. */
 import { join } from 'node:path'
 import type { Disk } from '../../host/host.ts'
-import { decodeText, linesOfText, TextError } from '../../wire/text-file.ts'
+import { decodeText, linesOfText, TextError } from '../../text/text-file.ts'
 import type { QuorumConfig } from '../zab/quorum-config.ts'
 import { ConfigError } from './config-error.ts'
 

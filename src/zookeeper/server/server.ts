@@ -6,7 +6,7 @@ import type { Connection, Host, LogFacts, Timer, TlsOptions } from '../../host/h
 import { FewLines } from '../../host/few-lines.ts'
 import { Seldom } from '../../host/seldom.ts'
 import type { Writer } from '../../wire/writer.ts'
-import { javaDate } from '../../wire/java-date.ts'
+import { javaDate } from '../../text/java-date.ts'
 import { Writer as BytesWriter } from '../../wire/writer.ts'
 import { op } from '../protocol/op-codes.ts'
 import type { Transaction } from '../protocol/transactions.ts'

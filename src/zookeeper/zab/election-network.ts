@@ -16,7 +16,7 @@ import {
   type Initial,
 } from './election-handshake.ts'
 import { connectToFirst } from './first-connection.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import type { QuorumConfig } from './quorum-config.ts'
 import type { ServerId } from './vote.ts'
 

@@ -1,7 +1,7 @@
 /** Connects to a server with several addresses. It tries all of them at once, because the network of one may be down. */
 import type { Connection, Host } from '../../host/host.ts'
 import type { HostAndPort } from './election-handshake.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 
 /** Returns the first connection. If every address fails, rejects with the error of each. */
 export async function connectToFirst(network: Host['network'], addresses: readonly HostAndPort[], timeoutMs: number): Promise<Connection> {

@@ -1,7 +1,7 @@
 /**
  * The members of an ensemble with their addresses, roles, groups and weights, as text and as data, and which sets of servers are a quorum.
  */
-import { hostPort } from '../../wire/host-port.ts'
+import { hostPort } from '../../text/host-port.ts'
 import type { ServerId } from './vote.ts'
 
 export type Role = 'participant' | 'observer'

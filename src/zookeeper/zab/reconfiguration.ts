@@ -2,8 +2,8 @@
 import { errorCode, type ErrorCode } from '../protocol/errors.ts'
 import { op } from '../protocol/op-codes.ts'
 import { decodeTransaction } from '../protocol/transactions.ts'
-import { parseProperties } from '../../wire/properties.ts'
-import { hostPort } from '../../wire/host-port.ts'
+import { parseProperties } from '../../text/properties.ts'
+import { hostPort } from '../../text/host-port.ts'
 import { frameSizeMax } from './election-handshake.ts'
 import {
   formatQuorumConfig,

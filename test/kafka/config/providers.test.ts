@@ -11,7 +11,7 @@ import { parseBrokerConfig, type BrokerSettings } from '../../../src/kafka/confi
 import { placeholdersIn } from '../../../src/kafka/config/placeholders.ts'
 import { Ottla } from '../../../src/ottla.ts'
 import { parseLoginFile } from '../../../src/security/jaas.ts'
-import { parseProperties } from '../../../src/wire/properties.ts'
+import { parseProperties } from '../../../src/text/properties.ts'
 import { runTool } from '../../cli/tool-run.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'ottla-providers-'))

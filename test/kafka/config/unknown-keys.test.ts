@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { parseBrokerConfig } from '../../../src/kafka/config/broker-settings.ts'
 import { noticeLines } from '../../../src/kafka/config/notices.ts'
-import { parseProperties } from '../../../src/wire/properties.ts'
+import { parseProperties } from '../../../src/text/properties.ts'
 
 const plain = 'zookeeper.connect=localhost:2181\n'
 const secured = `${plain}listeners=SSL://:9093,OUT://:9094

@@ -6,7 +6,7 @@ import { readLoginFile } from '../../../src/kafka/client/login-settings.ts'
 import { readBrokerConfig } from '../../../src/kafka/config/broker-settings.ts'
 import { BrokerLogins } from '../../../src/kafka/security/broker-logins.ts'
 import type { ScramCredentials } from '../../../src/kafka/security/scram-credentials.ts'
-import { parseProperties } from '../../../src/wire/properties.ts'
+import { parseProperties } from '../../../src/text/properties.ts'
 
 const [plain, scram] = ['plain.PlainLoginModule', 'scram.ScramLoginModule'].map(
   (name) => `org.apache.kafka.common.security.${name} required`,

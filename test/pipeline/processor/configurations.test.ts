@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { parsePipeline } from '../../../src/pipeline/processor/language/parse.ts'
 import { RunningPipeline } from '../../../src/pipeline/processor/pipeline.ts'
-import { decodeText } from '../../../src/wire/text-file.ts'
+import { decodeText } from '../../../src/text/text-file.ts'
 import { filtered } from './bench.ts'
 import { liveIo, temporaryFolder } from './live.ts'
 

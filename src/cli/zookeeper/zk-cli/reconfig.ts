@@ -1,7 +1,7 @@
 /** Changes of an ensemble's membership, and its configuration in one line. */
 import type { ZooKeeperClient } from '../../../zookeeper/client/client.ts'
 import type { Stat } from '../../../zookeeper/protocol/records.ts'
-import { parseProperties, type PropertyEntry } from '../../../wire/properties.ts'
+import { parseProperties, type PropertyEntry } from '../../../text/properties.ts'
 import { readPropertiesFile } from '../../tool/properties.ts'
 import { CommandError, type Arguments } from './words.ts'
 

@@ -1,5 +1,5 @@
 /** Finds the codec that a setting names: `codec => json`, or `codec => multiline { … }`. */
-import { nearest } from '../../../wire/near.ts'
+import { nearest } from '../../../text/near.ts'
 import { wantsEcs, type PipelineContext } from '../filter.ts'
 import type { Setting } from '../language/ast.ts'
 import { PipelineConfigError } from '../language/config-error.ts'

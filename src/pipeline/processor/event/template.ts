@@ -7,7 +7,7 @@ import { Float, floatOf, isInteger } from '../../../text/numbers.ts'
 import { DateFormat } from './date-format.ts'
 import { isFields, type Event, type Value } from './event.ts'
 import { Timestamp } from './timestamp.ts'
-import type { TimeZones } from '../../../wire/time-zones.ts'
+import type { TimeZones } from '../../../text/time-zones.ts'
 
 type Part = string | ((event: Event) => string)
 

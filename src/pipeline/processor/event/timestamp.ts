@@ -1,4 +1,4 @@
-import { isoTime } from '../../../wire/calendar.ts'
+import { isoTime } from '../../../text/calendar.ts'
 
 /** A time in an event, in milliseconds since 1970 (UTC). */
 export class Timestamp {

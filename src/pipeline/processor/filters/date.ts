@@ -1,5 +1,5 @@
 import { isNumeric } from '../../../text/numbers.ts'
-import { civilOf, dayOf, daysIn, msMax, msOfDay, weekdayOf } from '../../../wire/calendar.ts'
+import { civilOf, dayOf, daysIn, msMax, msOfDay, weekdayOf } from '../../../text/calendar.ts'
 import { DateFormat, DateFormatError } from '../event/date-format.ts'
 import type { Event, Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { JsonDepthError, depthMax, plainFloats, readJson, writeJson } from '../../../text/json.ts'
 import { compareNumbers, Float, floatOf, isNumeric } from '../../../text/numbers.ts'
-import { msMax } from '../../../wire/calendar.ts'
+import { msMax } from '../../../text/calendar.ts'
 import { Event, fieldOf, isFields, putField, type Value } from '../event/event.ts'
 import { Timestamp } from '../event/timestamp.ts'
 import { expressionLimitMs, type Emit, type Filter, type FilterFactory } from '../filter.ts'

@@ -1,6 +1,6 @@
 import type { Connection } from '../../../host/host.ts'
 import { onDataUnlessBrowser } from '../../../host/request-head.ts'
-import { facilities, severities } from '../../../wire/syslog-names.ts'
+import { facilities, severities } from '../../../text/syslog-names.ts'
 import { charsetOf } from '../codecs/charset.ts'
 import { codecOf } from '../codecs/codec.ts'
 import { Lines } from '../codecs/lines.ts'

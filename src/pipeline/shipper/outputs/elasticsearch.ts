@@ -5,7 +5,7 @@ import { EarlierDocuments, type OwnAction } from '../../elastic/earlier-document
 import { described, objectIn } from '../../elastic/responses.ts'
 import { Seldom } from '../../../host/seldom.ts'
 import { writeJson } from '../../../text/json.ts'
-import { isoTime } from '../../../wire/calendar.ts'
+import { isoTime } from '../../../text/calendar.ts'
 import { EventEncoder, type ShippedEvent } from '../event.ts'
 import { formatString } from '../format-string.ts'
 import { ShipperConfigError, type Section } from '../settings.ts'

@@ -1,5 +1,5 @@
-import { civilOf, dayOf, daysIn, msOfDay } from '../../../wire/calendar.ts'
-import { facilities, severities } from '../../../wire/syslog-names.ts'
+import { civilOf, dayOf, daysIn, msOfDay } from '../../../text/calendar.ts'
+import { facilities, severities } from '../../../text/syslog-names.ts'
 import { mergeInto, putAt, type Fields } from '../event.ts'
 import type { Parser } from '../parser.ts'
 import type { Section } from '../settings.ts'

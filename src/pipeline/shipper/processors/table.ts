@@ -1,7 +1,7 @@
 /** All processors by their names in `processors:`, and the execution of a list of them. */
 import { createHash } from 'node:crypto'
 import { isNumeric } from '../../../text/numbers.ts'
-import { nearest } from '../../../wire/near.ts'
+import { nearest } from '../../../text/near.ts'
 import { testOf, whenOf } from '../conditions.ts'
 import { mergeInto, putAt, textOf, type Fields, type ShippedEvent } from '../event.ts'
 import { parseSyslog } from '../parsers/syslog.ts'

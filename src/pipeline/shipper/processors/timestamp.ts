@@ -1,4 +1,4 @@
-import { isoTime } from '../../../wire/calendar.ts'
+import { isoTime } from '../../../text/calendar.ts'
 import { putAt, type Value } from '../event.ts'
 import { goLayout } from '../go-layout.ts'
 import type { ProcessorFactory } from './processor.ts'

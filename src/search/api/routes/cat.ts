@@ -1,5 +1,5 @@
 /** `_cat`: tables for people. */
-import { isoTime } from '../../../wire/calendar.ts'
+import { isoTime } from '../../../text/calendar.ts'
 import { healthOf, worst } from '../../health.ts'
 import { expansionOf } from '../../indices.ts'
 import type { Alias, Index } from '../../searchable-index.ts'

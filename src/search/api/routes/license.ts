@@ -1,5 +1,5 @@
 /** `_license` and `_xpack`. Filebeat and Logstash refuse a server without them. */
-import { isoTime } from '../../../wire/calendar.ts'
+import { isoTime } from '../../../text/calendar.ts'
 import type { SearchNode } from '../../node.ts'
 import { type Answer, route, type Route } from '../router.ts'
 

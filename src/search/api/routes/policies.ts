@@ -1,5 +1,5 @@
 /** `_ilm`: lifecycle policies. */
-import { isoTime } from '../../../wire/calendar.ts'
+import { isoTime } from '../../../text/calendar.ts'
 import { expansionOf } from '../../indices.ts'
 import { matches } from '../../names.ts'
 import type { SearchNode } from '../../node.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { javaDate } from '../../src/wire/java-date.ts'
+import { javaDate } from '../../src/text/java-date.ts'
 
 test('dates are correct and have the form of java.util.Date', () => {
   const asJava = (ms: number): string =>

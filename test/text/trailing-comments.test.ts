@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { brokerConfigs } from '../../src/kafka/config/broker-configs.ts'
-import { parseProperties } from '../../src/wire/properties.ts'
-import { commentNotices, isFreeText, withoutTrailingComments } from '../../src/wire/trailing-comments.ts'
+import { parseProperties } from '../../src/text/properties.ts'
+import { commentNotices, isFreeText, withoutTrailingComments } from '../../src/text/trailing-comments.ts'
 
 const nothingExists = (): boolean => false
 const read = (text: string, exists: (path: string) => boolean = nothingExists): string[][] =>

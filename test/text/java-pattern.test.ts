@@ -1,7 +1,7 @@
 /** Java's patterns, with results that Java 17 gives. `test/interop/java-patterns.test.ts` compares random ones with Java itself. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { JavaPattern, JavaPatternError, quoted } from '../../src/wire/java-pattern/java-pattern.ts'
+import { JavaPattern, JavaPatternError, quoted } from '../../src/text/java-pattern/java-pattern.ts'
 import { javaPatterns, texts } from './java-patterns.ts'
 
 const raw = String.raw

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { decodeText, linesOfText } from '../../src/wire/text-file.ts'
+import { decodeText, linesOfText } from '../../src/text/text-file.ts'
 
 const utf16be = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16()
 
