@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 
 /** Tests of one broker and its clients. They start the ZooKeeper server that ZOOKEEPER names. */
 const clients = [
@@ -35,9 +35,9 @@ const usage = () => `Usage: npm run soak -- RUN --minutes N [--from SEED]
        npm run soak -- servers [FILE...]
          Runs real servers under faults, SOAK minutes for each file (default: 1). Without FILE, all of these run, and then the
          clients' tests with Apache's ZooKeeper behind Ottla's broker:
-${readdirSync(new URL('../test/interop', import.meta.url))
+${readdirSync(new URL('../test/interop', import.meta.url), { recursive: true })
   .filter((name) => name.endsWith('.soak.test.ts'))
-  .map((name) => `           ${name.replace('.soak.test.ts', '')}`)
+  .map((name) => `           ${basename(name, '.soak.test.ts')}`)
   .join('\n')}
 
 docs/contributing.md says what each run proves.`

@@ -8,7 +8,7 @@ import { offsetsPartitionOf } from '../../src/kafka/groups/offsets-partition-of.
 import { ElectLeaders } from '../../src/kafka/protocol/elect-leaders.ts'
 import type { ZooKeeperClient } from '../../src/zookeeper/client/client.ts'
 import { isZooKeeperError } from '../../src/zookeeper/client/errors.ts'
-import { askBroker } from './ask-broker.ts'
+import { askBroker } from './kafka/ask-broker.ts'
 import { Ensemble, freeze, thaw, type Make } from './ensemble.ts'
 import { asking, kafkaAt } from './kafkajs.ts'
 import type { Network } from './network.ts'

@@ -4,7 +4,7 @@
  */
 import type { Admin, ITopicConfig } from 'kafkajs'
 import { Metadata, type MetadataResponse } from '../../src/kafka/protocol/metadata.ts'
-import { askBroker } from './ask-broker.ts'
+import { askBroker } from './kafka/ask-broker.ts'
 import { asking, kafkaAt } from './kafkajs.ts'
 import { until } from './process.ts'
 

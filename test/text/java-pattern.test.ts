@@ -1,4 +1,4 @@
-/** Java's patterns, with results that Java 17 gives. `test/interop/java-patterns.test.ts` compares random ones with Java itself. */
+/** Java's patterns, with results that Java 17 gives. `test/interop/kafka/java-patterns.test.ts` compares random ones with Java itself. */
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { JavaPattern, JavaPatternError, quoted } from '../../src/text/java-pattern/java-pattern.ts'
