@@ -135,7 +135,9 @@ test('the README lists every page, and its transcript is one that the manual run
 
 test('the manual describes every long run', () => {
   const page = readFileSync(join(root, 'docs/contributing.md'), 'utf8')
-  const files = readdirSync(join(root, 'test/interop')).filter((name) => name.endsWith('.soak.test.ts'))
+  const files = readdirSync(join(root, 'test/interop'), { recursive: true, withFileTypes: true }).flatMap(({ name }) =>
+    name.endsWith('.soak.test.ts') ? [name] : [],
+  )
   expect(files.filter((name) => !page.includes(`\`${name.replace('.soak.test.ts', '')}\``))).toEqual([])
 })
 

@@ -8,10 +8,10 @@
 import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Figures } from './bench-figures.js'
-import { cpuOf, kafkaServers } from './bench-kafka-servers.js'
-import { common, kafkaLibs, makersOf, optionsOf } from './bench-options.js'
-import { load, machine, MiB, peakMiBSince, Processes, residentMiB, runToEnd, sleep, startPeak, touchPages } from './bench-processes.js'
+import { Figures } from './figures.js'
+import { cpuOf, kafkaServers } from './kafka-servers.js'
+import { common, kafkaLibs, makersOf, optionsOf } from './options.js'
+import { load, machine, MiB, peakMiBSince, Processes, residentMiB, runToEnd, sleep, startPeak, touchPages } from './processes.js'
 
 const options = optionsOf('compaction', {
   ...common,
@@ -31,7 +31,7 @@ const folder = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const processes = new Processes(folder)
 const servers = kafkaServers(processes, { libs, profiles: options.profile })
 const figures = new Figures()
-const ask = (job, armed) => load(job, armed, 'bench-compaction-load.js')
+const ask = (job, armed) => load(job, armed, 'compaction-load.js')
 const rows = options.rows?.map(Number)
 
 const bytes = (quick ? 64 : 128) * MiB

@@ -29,7 +29,7 @@ function accessLog(count) {
 const figure = (events, seconds) => Math.round(events / seconds).toLocaleString('en')
 
 export async function benchProcessor({ quick }) {
-  const dist = (path) => import(new URL(`../dist/${path}`, import.meta.url).href)
+  const dist = (path) => import(new URL(`../../dist/${path}`, import.meta.url).href)
   const { Event } = await dist('pipeline/processor/event/event.js')
   const { FieldReferences } = await dist('pipeline/processor/event/field-reference.js')
   const { parsePipeline } = await dist('pipeline/processor/language/parse.js')
@@ -69,7 +69,7 @@ export async function benchProcessor({ quick }) {
     const log = join(folder, 'access.log')
     writeFileSync(log, `${accessLog(count).join('\n')}\n`)
     const config = `input { file { path => "${log}" mode => "read" exit_after_read => true file_completed_action => "log" file_completed_log_path => "${folder}/done" } } filter { ${filter} } output { null { } }`
-    const program = fileURLToPath(new URL('../dist/cli/pipeline/logstash.js', import.meta.url))
+    const program = fileURLToPath(new URL('../../dist/cli/pipeline/logstash.js', import.meta.url))
     const since = performance.now()
     const child = spawn(process.execPath, [program, '-e', config, '--path.data', folder, '--api.enabled=false', '--log.level', 'error'], {
       stdio: 'inherit',

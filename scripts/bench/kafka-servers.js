@@ -1,8 +1,8 @@
 /** Clusters of either maker for the benchmarks: one ZooKeeper server and some brokers, each in a folder of its own. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { allocatorSettings } from '../dist/cli/tool/allocator.js'
-import { cpuSeconds, freePort, here, javaOptions, load, log4jText, sleep, stop } from './bench-processes.js'
+import { allocatorSettings } from '../../dist/cli/tool/allocator.js'
+import { cpuSeconds, freePort, here, javaOptions, load, log4jText, sleep, stop } from './processes.js'
 
 /**
  * A broker with a supervisor: if it ends by itself, it is started again after a second. Apache's broker ends if its id is still registered
@@ -38,13 +38,13 @@ class Broker {
 export function kafkaServers(processes, { libs, profiles }) {
   const makers = {
     ottla: {
-      zookeeper: (config) => processes.start(process.execPath, [join(here, '../dist/cli/zookeeper/zookeeper-server-start.js'), config]),
+      zookeeper: (config) => processes.start(process.execPath, [join(here, '../../dist/cli/zookeeper/zookeeper-server-start.js'), config]),
       broker: (config) =>
         processes.start(
           process.execPath,
           [
             ...(profiles ? ['--cpu-prof', `--cpu-prof-dir=${profiles}`] : []),
-            join(here, '../dist/cli/kafka/kafka-server-start.js'),
+            join(here, '../../dist/cli/kafka/kafka-server-start.js'),
             config,
           ],
           { env: { ...process.env, ...allocatorSettings(process.env) } },

@@ -3,10 +3,10 @@
  * coordinator's records, changes the policy of a topic, and waits for a coordinator to load. It takes one job as JSON in argv[2] and prints
  * one line of JSON.
  */
-import { OffsetsRecords } from '../dist/kafka/groups/offsets-records.js'
-import { encodeBatch } from '../dist/kafka/records/encode.js'
-import { TransactionRecords } from '../dist/kafka/transactions/transaction-records.js'
-import { askOnce, createTopic, end, eventually, fail, frame, int16, int32, open, string } from './bench-wire.js'
+import { OffsetsRecords } from '../../dist/kafka/groups/offsets-records.js'
+import { encodeBatch } from '../../dist/kafka/records/encode.js'
+import { TransactionRecords } from '../../dist/kafka/transactions/transaction-records.js'
+import { askOnce, createTopic, end, eventually, fail, frame, int16, int32, open, string } from './wire.js'
 
 const job = JSON.parse(process.argv[2])
 const jobs = { fill, compact, offsets, transactionalIds, offsetsLoaded, transactionsLoaded }

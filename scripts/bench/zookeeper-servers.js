@@ -4,9 +4,9 @@ import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, 
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { cpuSeconds, freePort, residentMiB, sleep } from './bench-processes.js'
+import { cpuSeconds, freePort, residentMiB, sleep } from './processes.js'
 
-const bin = fileURLToPath(new URL('../bin/', import.meta.url))
+const bin = fileURLToPath(new URL('../../bin/', import.meta.url))
 /** The folder of the jars in Debian's packages. */
 const debian = '/usr/share/java'
 
@@ -123,7 +123,7 @@ export class Ensemble {
       ]
     }
     const env = this.watchesTurns
-      ? { ...process.env, NODE_OPTIONS: `--import ${new URL('bench-turns.js', import.meta.url)}`, BENCH_TURNS: join(server.home, 'turns') }
+      ? { ...process.env, NODE_OPTIONS: `--import ${new URL('turns.js', import.meta.url)}`, BENCH_TURNS: join(server.home, 'turns') }
       : process.env
     const child = spawn(command[0], command.slice(1), { stdio: ['ignore', log, log], cwd: server.home, env })
     closeSync(log)

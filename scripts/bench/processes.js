@@ -111,7 +111,7 @@ const loads = new Set()
  * Runs one job in a load process, `program`, and rejects with its error output. `armed` is called when the process is ready, with a
  * function that ends an endless job.
  */
-export function load(job, armed = () => {}, program = 'bench-load.js') {
+export function load(job, armed = () => {}, program = 'load.js') {
   return new Promise((done, failed) => {
     const child = spawn(process.execPath, [join(here, program), JSON.stringify(job)], { stdio: ['pipe', 'pipe', 'pipe'] })
     loads.add(child)

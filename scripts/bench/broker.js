@@ -7,8 +7,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { Figures } from './bench-figures.js'
-import { common, kafkaLibs, makersOf, optionsOf, refuse } from './bench-options.js'
+import { Figures } from './figures.js'
+import { common, kafkaLibs, makersOf, optionsOf, refuse } from './options.js'
 import {
   cpuSeconds,
   fetchJobs,
@@ -26,8 +26,8 @@ import {
   sleep,
   stop,
   touchPages,
-} from './bench-processes.js'
-import { undisturbed } from './bench-stolen.js'
+} from './processes.js'
+import { undisturbed } from './stolen.js'
 
 const parts = ['start', 'batches', 'single']
 const {
@@ -62,10 +62,10 @@ async function startServers(maker, name, port) {
 }
 function copier(port) {
   const began = Date.now()
-  const child = start(process.execPath, [join(here, 'bench-floor.js'), String(port), folder])
+  const child = start(process.execPath, [join(here, 'floor.js'), String(port), folder])
   return { port, began, processes: [child], broker: child, stop: () => stop(child) }
 }
-function ottla(name, port, zookeeperPort, checkout = join(here, '..')) {
+function ottla(name, port, zookeeperPort, checkout = join(here, '../..')) {
   const ports = ['--kafka-port', port, '--zookeeper-port', zookeeperPort].map(String)
   const began = Date.now()
   const child = start(resolve(checkout, 'bin/ottla'), ['up', '--data-dir', join(folder, name), '--host', '127.0.0.1', ...ports])

@@ -6,12 +6,12 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { issueCertificate } from '../dist/security/certificates.js'
-import { Figures } from './bench-figures.js'
-import { cpuOf, kafkaServers } from './bench-kafka-servers.js'
-import { common, kafkaLibs, makersOf, optionsOf } from './bench-options.js'
-import { fetchJobs, freePort, load, machine, MiB, Processes, runToEnd, touchPages } from './bench-processes.js'
-import { undisturbed } from './bench-stolen.js'
+import { issueCertificate } from '../../dist/security/certificates.js'
+import { Figures } from './figures.js'
+import { cpuOf, kafkaServers } from './kafka-servers.js'
+import { common, kafkaLibs, makersOf, optionsOf } from './options.js'
+import { fetchJobs, freePort, load, machine, MiB, Processes, runToEnd, touchPages } from './processes.js'
+import { undisturbed } from './stolen.js'
 
 const listeners = ['PLAINTEXT', 'SASL_PLAINTEXT', 'SSL', 'SASL_SSL']
 const options = optionsOf('security', {

@@ -1,6 +1,6 @@
 /** The host of a virtual machine may give its cores to others, which no process here shows. Linux counts that time as stolen. */
 import { readFileSync } from 'node:fs'
-import { onLinux } from './bench-processes.js'
+import { onLinux } from './processes.js'
 
 const shareMax = 0.03
 const triesMax = 4

@@ -6,10 +6,10 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { optionsOf, refuse } from './bench-options.js'
-import { atTheEnd, sleep } from './bench-processes.js'
-import { byNumber, Client, frame, op, pipeline, requests } from './bench-zookeeper-load.js'
-import { apacheClassPath, Ensemble, killServers } from './bench-zookeeper-servers.js'
+import { optionsOf, refuse } from './options.js'
+import { atTheEnd, sleep } from './processes.js'
+import { byNumber, Client, frame, op, pipeline, requests } from './zookeeper-load.js'
+import { apacheClassPath, Ensemble, killServers } from './zookeeper-servers.js'
 
 const options = optionsOf('zookeeper-limits', {
   quick: { says: 'a tenth of all sizes' },

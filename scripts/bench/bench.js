@@ -2,19 +2,19 @@
  * `npm run bench [-- WHAT] [options]`: measures Ottla, and Apache's servers if their jars are available. `--help` after a WHAT lists its
  * options.
  */
-import { warnIfBusy } from './bench-processes.js'
-import { warnIfStolen } from './bench-stolen.js'
+import { warnIfBusy } from './processes.js'
+import { warnIfStolen } from './stolen.js'
 
 const benches = {
-  'broker': ['./bench-broker.js', 'one broker (the default)'],
-  'cluster': ['./bench-cluster.js', 'three brokers, replicated'],
-  'security': ['./bench-security.js', 'listeners with TLS and logins'],
-  'transactions': ['./bench-transactions.js', 'transactional producers'],
-  'compaction': ['./bench-compaction.js', 'the cleaner, and coordinators that load'],
-  'pipeline': ['./bench-pipeline.js', 'the log pipeline'],
-  'search': ['./bench-search.js', 'the search server, beside Elasticsearch'],
-  'zookeeper': ['./bench-zookeeper.js', 'speed of a server alone and of an ensemble'],
-  'zookeeper-limits': ['./bench-zookeeper-limits.js', 'a million znodes; a quarter of an hour and 6 GB of disk'],
+  'broker': ['./broker.js', 'one broker (the default)'],
+  'cluster': ['./cluster.js', 'three brokers, replicated'],
+  'security': ['./security.js', 'listeners with TLS and logins'],
+  'transactions': ['./transactions.js', 'transactional producers'],
+  'compaction': ['./compaction.js', 'the cleaner, and coordinators that load'],
+  'pipeline': ['./pipeline.js', 'the log pipeline'],
+  'search': ['./search.js', 'the search server, beside Elasticsearch'],
+  'zookeeper': ['./zookeeper.js', 'speed of a server alone and of an ensemble'],
+  'zookeeper-limits': ['./zookeeper-limits.js', 'a million znodes; a quarter of an hour and 6 GB of disk'],
 }
 
 const [first] = process.argv.slice(2)

@@ -1,5 +1,5 @@
 /** The figures of several runs of all measured servers, and their table: median, range and ratio. */
-import { median } from './bench-processes.js'
+import { median } from './processes.js'
 
 const titles = { before: 'before', apache: 'Apache', floor: 'floor' }
 /** A row that is this much worse than before is reported. */

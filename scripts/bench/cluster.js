@@ -8,13 +8,13 @@
 import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { silentLogger } from '../dist/host/logger.js'
-import { nodeHost } from '../dist/host/node.js'
-import { ZooKeeperClient } from '../dist/zookeeper/client/client.js'
-import { cpuOf, kafkaServers } from './bench-kafka-servers.js'
-import { common, kafkaLibs, makersOf, optionsOf, refuse } from './bench-options.js'
-import { measurePartitions } from './bench-partitions.js'
-import { load, machine, median, MiB, Processes, residentMiB, runToEnd, sleep, touchPages } from './bench-processes.js'
+import { silentLogger } from '../../dist/host/logger.js'
+import { nodeHost } from '../../dist/host/node.js'
+import { ZooKeeperClient } from '../../dist/zookeeper/client/client.js'
+import { cpuOf, kafkaServers } from './kafka-servers.js'
+import { common, kafkaLibs, makersOf, optionsOf, refuse } from './options.js'
+import { measurePartitions } from './partitions.js'
+import { load, machine, median, MiB, Processes, residentMiB, runToEnd, sleep, touchPages } from './processes.js'
 
 const options = optionsOf('cluster', {
   ...common,

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { common, optionsOf } from './bench-options.js'
-import { freePort, here, machine, median, peakMiBSince, Processes, residentMiB, runToEnd, sleep, stop } from './bench-processes.js'
+import { common, optionsOf } from './options.js'
+import { freePort, here, machine, median, peakMiBSince, Processes, residentMiB, runToEnd, sleep, stop } from './processes.js'
 
 const options = optionsOf('search', {
   quick: { says: '200,000 lines instead of a million' },
@@ -86,7 +86,7 @@ function startServer(maker, port, transportPort) {
   mkdirSync(join(folder, 'config'), { recursive: true })
   if (maker === 'ottla') {
     const up = ['up', '--brokers', 0, '--coordinators', 0, '--search-port', port, '--data-dir', folder]
-    return processes.start(process.execPath, [join(here, '../dist/cli/ottla.js'), ...up.map(String)])
+    return processes.start(process.execPath, [join(here, '../../dist/cli/ottla.js'), ...up.map(String)])
   }
   // Its own launcher also gives the heap one size from the start and touches all of it. By default that is half of the machine's memory.
   const heap = ['-Xms1g', '-Xmx1g', '-XX:+AlwaysPreTouch']

@@ -1,16 +1,16 @@
 /**
- * `bench-floor.js PORT FOLDER`: no broker, only the copying of one. Bare sockets and files take the load of the benchmark and answer what
+ * `floor.js PORT FOLDER`: no broker, only the copying of one. Bare sockets and files take the load of the benchmark and answer what
  * it checks. What a broker needs beyond these figures is its own work. Batches of one topic have one size.
  */
 import { openSync, read, writeSync, writev } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import { CreateTopics } from '../dist/kafka/protocol/create-topics.js'
-import { DeleteTopics } from '../dist/kafka/protocol/delete-topics.js'
-import { Fetch } from '../dist/kafka/protocol/fetch.js'
-import { decodeRequest, encodeResponse } from '../dist/kafka/protocol/headers.js'
-import { Metadata } from '../dist/kafka/protocol/metadata.js'
-import { Produce } from '../dist/kafka/protocol/produce.js'
+import { CreateTopics } from '../../dist/kafka/protocol/create-topics.js'
+import { DeleteTopics } from '../../dist/kafka/protocol/delete-topics.js'
+import { Fetch } from '../../dist/kafka/protocol/fetch.js'
+import { decodeRequest, encodeResponse } from '../../dist/kafka/protocol/headers.js'
+import { Metadata } from '../../dist/kafka/protocol/metadata.js'
+import { Produce } from '../../dist/kafka/protocol/produce.js'
 
 const [port, folder] = [Number(process.argv[2]), process.argv[3]]
 const place = { nodeId: 1, host: '127.0.0.1', port }

@@ -2,16 +2,16 @@
  * Measures how a cluster with many partitions handles brokers that stop and start. It has one topic of `partitions` with three replicas
  * each. This process requests everything from the brokers and from ZooKeeper, in the same way for both makers.
  */
-import { silentLogger } from '../dist/host/logger.js'
-import { nodeHost } from '../dist/host/node.js'
-import { KafkaConnection } from '../dist/kafka/client/connection.js'
-import { CreateTopics } from '../dist/kafka/protocol/create-topics.js'
-import { ElectLeaders } from '../dist/kafka/protocol/elect-leaders.js'
-import { Metadata } from '../dist/kafka/protocol/metadata.js'
-import { Produce } from '../dist/kafka/protocol/produce.js'
-import { encodeBatch } from '../dist/kafka/records/encode.js'
-import { ZooKeeperClient } from '../dist/zookeeper/client/client.js'
-import { residentMiB, sleep } from './bench-processes.js'
+import { silentLogger } from '../../dist/host/logger.js'
+import { nodeHost } from '../../dist/host/node.js'
+import { KafkaConnection } from '../../dist/kafka/client/connection.js'
+import { CreateTopics } from '../../dist/kafka/protocol/create-topics.js'
+import { ElectLeaders } from '../../dist/kafka/protocol/elect-leaders.js'
+import { Metadata } from '../../dist/kafka/protocol/metadata.js'
+import { Produce } from '../../dist/kafka/protocol/produce.js'
+import { encodeBatch } from '../../dist/kafka/records/encode.js'
+import { ZooKeeperClient } from '../../dist/zookeeper/client/client.js'
+import { residentMiB, sleep } from './processes.js'
 
 const host = nodeHost({ logger: silentLogger })
 const topic = 'many'

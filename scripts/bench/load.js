@@ -3,7 +3,7 @@
  * prints one line of JSON. Requests are encoded once and sent repeatedly, so that the load is not the bottleneck.
  */
 import { connect } from 'node:net'
-import { encodeBatch } from '../dist/kafka/records/encode.js'
+import { encodeBatch } from '../../dist/kafka/records/encode.js'
 import {
   askOnce,
   createTopic,
@@ -19,7 +19,7 @@ import {
   open,
   quantiles,
   string,
-} from './bench-wire.js'
+} from './wire.js'
 
 const job = JSON.parse(process.argv[2])
 const jobs = { produce, fetch, requests, ready, placed, committed, created, deleted, ledger, open: opened }

@@ -7,11 +7,11 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { common, optionsOf } from './bench-options.js'
-import { atTheEnd, machine, MiB, sleep, touchPages } from './bench-processes.js'
-import { quantiles } from './bench-wire.js'
-import { byNumber, Client, mixed, PatientWriter, pipeline, requests, sequential } from './bench-zookeeper-load.js'
-import { apacheClassPath, Ensemble, killServers } from './bench-zookeeper-servers.js'
+import { common, optionsOf } from './options.js'
+import { atTheEnd, machine, MiB, sleep, touchPages } from './processes.js'
+import { quantiles } from './wire.js'
+import { byNumber, Client, mixed, PatientWriter, pipeline, requests, sequential } from './zookeeper-load.js'
+import { apacheClassPath, Ensemble, killServers } from './zookeeper-servers.js'
 
 const options = optionsOf('zookeeper', {
   quick: { says: 'one short round' },

@@ -8,10 +8,10 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cpuOf, kafkaServers } from './bench-kafka-servers.js'
-import { load, machine, median, MiB, Processes, runToEnd, touchPages } from './bench-processes.js'
-import { Figures } from './bench-figures.js'
-import { common, kafkaLibs, makersOf, optionsOf } from './bench-options.js'
+import { cpuOf, kafkaServers } from './kafka-servers.js'
+import { load, machine, median, MiB, Processes, runToEnd, touchPages } from './processes.js'
+import { Figures } from './figures.js'
+import { common, kafkaLibs, makersOf, optionsOf } from './options.js'
 
 const options = optionsOf('transactions', {
   ...common,
@@ -33,7 +33,7 @@ const servers = kafkaServers(processes, { libs, profiles: options.profile })
 const figures = new Figures()
 
 let names = 0
-const transact = ({ ports }, job, armed) => load({ ...job, ports, name: `${job.topic}-${++names}` }, armed, 'bench-transactions-load.js')
+const transact = ({ ports }, job, armed) => load({ ...job, ports, name: `${job.topic}-${++names}` }, armed, 'transactions-load.js')
 
 async function measure(size) {
   const replicas = size

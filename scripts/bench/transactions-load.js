@@ -4,9 +4,9 @@
  * AddPartitionsToTxn, one Produce for each leader (acks −1), EndTxn. After CONCURRENT_TRANSACTIONS it tries again after 20 ms for the first
  * partitions of a transaction, and after 100 ms otherwise.
  */
-import { Batch, field, setInt32 } from '../dist/kafka/records/batch.js'
-import { encodeBatch } from '../dist/kafka/records/encode.js'
-import { askOnce, caller, createTopic, end, eventually, fail, frame, int16, int32, int64, quantiles, string } from './bench-wire.js'
+import { Batch, field, setInt32 } from '../../dist/kafka/records/batch.js'
+import { encodeBatch } from '../../dist/kafka/records/encode.js'
+import { askOnce, caller, createTopic, end, eventually, fail, frame, int16, int32, int64, quantiles, string } from './wire.js'
 
 const job = JSON.parse(process.argv[2])
 const concurrentTransactions = 51

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process'
 import { closeSync, mkdtempSync, openSync, writeFileSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePort, here, machine, median, MiB, Processes, runToEnd, sleep } from './bench-processes.js'
-import { common, optionsOf } from './bench-options.js'
-import { benchProcessor } from './bench-processor.js'
+import { freePort, here, machine, median, MiB, Processes, runToEnd, sleep } from './processes.js'
+import { common, optionsOf } from './options.js'
+import { benchProcessor } from './processor.js'
 
 const options = optionsOf('pipeline', {
   quick: common.quick,
@@ -44,7 +44,7 @@ async function measured(tool, args) {
   writeFileSync(preload, reporting)
   const profiling = options.profile ? ['--cpu-prof', `--cpu-prof-dir=${options.profile}`] : []
   const begin = performance.now()
-  const child = spawn(process.execPath, [...profiling, '--require', preload, join(here, '../dist/cli', tool), ...args], {
+  const child = spawn(process.execPath, [...profiling, '--require', preload, join(here, '../../dist/cli', tool), ...args], {
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   const code = await new Promise((done) => child.once('exit', done))
@@ -81,7 +81,7 @@ if (measuredStages.length > 0)
       '--host',
       '127.0.0.1',
     ]
-    processes.start(process.execPath, [join(here, '../dist/cli/ottla.js'), ...up.map(String)])
+    processes.start(process.execPath, [join(here, '../../dist/cli/ottla.js'), ...up.map(String)])
     writeLog(join(folder, 'access.log'))
     await sleep(1_000)
     console.log(`${machine}\n${lineCount} lines of nginx\n`)
