@@ -24,7 +24,7 @@ const clients = [
   'mixed',
 ].map((name) => `kafka-${name}.test`)
 
-/** Quick tests that use more combinations of makers in a long run. */
+/** Quick tests that use more combinations of Apache and Ottla in a long run. */
 const extended = ['kafka-reassign', 'kafka-streams', 'zookeeper-ensemble']
 
 const usage = () => `Usage: npm run soak -- RUN --minutes N [--from SEED]

@@ -41,7 +41,7 @@ const {
   quick: common.quick,
   json: common.json,
   only: { value: parts.join(), words: parts, list: true, says: 'measure these rows' },
-  rounds: { value: 'N', number: true, says: 'runs of each maker (5, or 3 with --quick); a shared machine needs more' },
+  rounds: { value: 'N', number: true, says: 'runs of Apache and of Ottla (5, or 3 with --quick); a shared machine needs more' },
   against: { value: 'FOLDER', says: 'compare with the build in this checkout; a row that is a tenth worse is an error' },
   floor: { says: 'also measure bare sockets and files that only copy' },
 })

@@ -2,8 +2,8 @@
  * `npm run bench -- cluster`: three brokers and one ZooKeeper server, one partition with three replicas. With KAFKA_LIBS, Apache's cluster
  * runs at the same time, and each figure is measured on both in turns. CPU seconds are those of all three brokers until every replica has
  * all records. Latencies are measured at a third of the smaller peak, so that both have the same load. Topics are deleted after each run,
- * because memory pages that are reused cost less than new ones, which would distort the figures. A broker of either maker that ends by
- * itself is started again after a second, or where the figure says "until another leads", only then. `--help` lists the options.
+ * because memory pages that are reused cost less than new ones, which would distort the figures. A broker, Apache's or Ottla's, that ends
+ * by itself is started again after a second, or where the figure says "until another leads", only then. `--help` lists the options.
  */
 import { mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Clusters of either maker for the benchmarks: one ZooKeeper server and some brokers, each in a folder of its own. */
+/** Clusters of Apache or Ottla for the benchmarks: one ZooKeeper server and some brokers, each in a folder of its own. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { allocatorSettings } from '../../dist/cli/tool/allocator.js'

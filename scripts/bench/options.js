@@ -67,7 +67,7 @@ export function kafkaLibs() {
     refuse(`KAFKA_LIBS is ${libs}, but this folder has no jar of Kafka's broker (kafka_2.13-….jar)`)
   return libs
 }
-/** The makers to measure: both if Apache's jars are available, or the chosen one. */
+/** The servers to measure: Apache's and Ottla's if Apache's jars are available, or the chosen one. */
 export function makersOf({ maker }, libs) {
   if (maker === 'apache' && !libs) refuse("--maker apache needs Apache's jars: set KAFKA_LIBS to the folder with those of Kafka 3.9")
   if (!maker && !libs) process.stderr.write('KAFKA_LIBS is not set: Apache is not measured\n')

@@ -1,6 +1,6 @@
 /**
  * Measures how a cluster with many partitions handles brokers that stop and start. It has one topic of `partitions` with three replicas
- * each. This process requests everything from the brokers and from ZooKeeper, in the same way for both makers.
+ * each. This process requests everything from the brokers and from ZooKeeper, in the same way for Apache and Ottla.
  */
 import { silentLogger } from '../../dist/host/logger.js'
 import { nodeHost } from '../../dist/host/node.js'

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- security`: what logins, TLS and ACLs cost, for one broker of each maker. The runs of both makers alternate. Every
+ * `npm run bench -- security`: what logins, TLS and ACLs cost, for one broker of Apache and one of Ottla. Their runs alternate. Every
  * listener is measured on the same broker, so its rows can be compared.
  */
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto'
@@ -17,7 +17,7 @@ const listeners = ['PLAINTEXT', 'SASL_PLAINTEXT', 'SSL', 'SASL_SSL']
 const options = optionsOf('security', {
   ...common,
   only: { value: listeners.join(), words: listeners, list: true, says: 'measure these listeners' },
-  rounds: { value: 'N', number: true, says: 'runs of each maker (5, or 3 with --quick); a shared machine needs more' },
+  rounds: { value: 'N', number: true, says: 'runs of Apache and of Ottla (5, or 3 with --quick); a shared machine needs more' },
 })
 const { quick } = options
 const libs = kafkaLibs()

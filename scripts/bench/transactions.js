@@ -2,7 +2,7 @@
  * `npm run bench -- transactions`: transactional producers on one broker, then on three with three replicas of everything. With KAFKA_LIBS,
  * Apache's brokers run at the same time, and each figure is measured on both in turns. A transaction writes one record of 100 bytes to each
  * partition of its producer. `commit` is the time from EndTxn to its success, `whole` the time from AddPartitionsToTxn on. Both are
- * measured at seven tenths of the smaller rate, so that both makers have the same load. CPU is that of all brokers. `--help` lists the
+ * measured at seven tenths of the smaller rate, so that Apache and Ottla have the same load. CPU is that of all brokers. `--help` lists the
  * options.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs'

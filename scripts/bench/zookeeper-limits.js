@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- zookeeper-limits`: an ensemble of three with a million znodes of 100 bytes, 10,000 sessions and 100,000 watches. The
- * makers are measured one after the other on the same data: memory, snapshots and their effect on clients, restart. Prints a table in
+ * `npm run bench -- zookeeper-limits`: an ensemble of three with a million znodes of 100 bytes, 10,000 sessions and 100,000 watches. Apache
+ * and Ottla are measured in turn on the same data: memory, snapshots and their effect on clients, restart. Prints a table in
  * Markdown. `--help` lists the options. The sessions need 10,000 open files here and a third of that in each server: see `ulimit -n`.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -302,7 +302,7 @@ atTheEnd(() => {
 let failed = false
 try {
   for (const maker of makers) {
-    // The figures of one maker are printed even if the other one fails.
+    // Ottla's figures are printed even if Apache's run fails, and the other way round.
     await measure(maker).catch((error) => {
       failed = true
       console.error(maker, error)

@@ -1,4 +1,4 @@
-/** Ensembles of either maker as processes of this machine, with the same zoo.cfg. */
+/** Ensembles of Apache or Ottla as processes of this machine, with the same zoo.cfg. */
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- zookeeper`: a standalone server and an ensemble of three. Apache's servers run at the same time, and every round
- * measures both makers in turns. Apache's jars come from KAFKA_LIBS or from Debian's package. Prints a table in Markdown. `--help` lists
- * the options. CPU is that of all servers per operation. On a busy machine it is more reliable than the rates.
+ * measures Apache and Ottla in turns. Apache's jars come from KAFKA_LIBS or from Debian's package. Prints a table in Markdown. `--help`
+ * lists the options. CPU is that of all servers per operation. On a busy machine it is more reliable than the rates.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ const { quick, json: jsonFile, only, rounds = quick ? 1 : 3 } = options
 const ms = quick ? 700 : 1000
 const warmMs = quick ? 200 : 250
 const latencyTurnMs = 100
-/** The slowest hundredth needs some thousand samples. */
+/** The p99 needs some thousand samples. */
 const latencyTurnCount = quick ? 4 : 30
 const znodes = 1000
 const inFlight = 100
@@ -32,7 +32,7 @@ const folder = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const apache = options.ottla ? undefined : apacheClassPath()
 const makers = apache ? ['ottla', 'apache'] : ['ottla']
 
-/** By row: the unit, whether less is better, and the runs of each maker. */
+/** By row: the unit, whether less is better, and the runs of Apache and of Ottla. */
 const rows = new Map()
 function note(name, maker, unit, value, { cpu, isLessBetter = false } = {}) {
   let row = rows.get(name)
@@ -53,7 +53,7 @@ let loadCpu = 0
 let loadSeconds = 0
 let loadBusiest = 0
 
-/** The makers in an order that changes with each round. */
+/** Apache and Ottla in an order that changes with each round. */
 const turns = (round) => (round % 2 === 0 ? makers : makers.toReversed())
 
 async function opened(ensemble, count) {
@@ -118,13 +118,13 @@ async function throughput(ensemble, kind, count, name, { record = true, duration
   }
   if (kind === 'create') {
     createdFrom += Math.max(...result.sent)
-    // The tree keeps its size, however many znodes each maker could create.
+    // The tree keeps its size, however many znodes each ensemble could create.
     await Promise.all(clients.map((client, index) => pipeline([client], loads.delete(index, from), { count: result.sent[index] })))
     check(clients, 'deleting')
   }
   await Promise.all(clients.map((client) => client.close()))
 }
-/** The delays of a disk and of a virtual machine come in bursts. With short turns, both makers meet the same ones. */
+/** The delays of a disk and of a virtual machine come in bursts. With short turns, Apache and Ottla meet the same ones. */
 async function latency(ensembles, kind, name, { isAtLeader, turnCount, record = true }) {
   const sides = {}
   for (const maker of makers) {
@@ -153,7 +153,7 @@ async function measure(size, ensembles) {
   const where = size === 1 ? '1 server' : `${size} servers`
   for (const maker of makers) await prepare(ensembles[maker])
   const kinds = size === 1 ? ['create', 'set', 'get'] : ['create', 'set', 'get', 'mix']
-  // The compilers of both makers optimize every path before the first measurement.
+  // The compilers of Java and Node optimize every path before the first measurement.
   for (const maker of makers)
     for (const kind of kinds) await throughput(ensembles[maker], kind, 8, 'warm-up', { record: false, duration: quick ? 1000 : 2000 })
   for (const kind of kinds)

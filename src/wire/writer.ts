@@ -249,7 +249,7 @@ export class Writer {
     return this.#finish() as Uint8Array[]
   }
   #finish(): (Uint8Array | BytesInFile)[] {
-    // Most messages are one piece, and a list that grows has room for seventeen.
+    // Most messages are one piece, and a list that grows allocates seventeen.
     if (this.#pieces.length === 0) return this.#position === this.#start ? [] : [this.#window()]
     this.#hasRanges = false
     this.#cut()

@@ -1,4 +1,4 @@
-/** Clusters of brokers of either maker: starts, inspects and disturbs them. */
+/** Clusters of Apache's and Ottla's brokers: starts, inspects and disturbs them. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -119,7 +119,10 @@ export class Brokers {
     const views = await Promise.all(this.running.map((address) => viewOf(address)))
     return views.every((view) => view?.controllerId === id && view.brokers.length === views.length)
   }
-  /** Deletes the controller's znode until a broker of this maker, or with this id, is elected, and waits until every broker knows it. */
+  /**
+   * Deletes the controller's znode until the chosen broker (Apache's, Ottla's, or one with this id) is elected, and waits until every
+   * broker knows it.
+   */
   async ruledBy(who: Maker | number): Promise<void> {
     await until(`all brokers obey the controller ${who}`, async () => {
       const id = await this.controllerId()
@@ -229,7 +232,7 @@ export class Brokers {
     this.#options[at] = { ...this.#options[at], config: { ...this.#options[at].config, ...lines } }
     return this.replace(server, server.maker)
   }
-  /** Replaces the stopped broker at this place by one of another maker, on the same folder and port. Does not start it. */
+  /** Replaces the stopped broker at this place by Apache's or Ottla's, on the same folder and port. Does not start it. */
   async replace(server: Server, maker: Maker): Promise<Server> {
     const at = this.servers.indexOf(server)
     return (this.servers[at] = await kafkaServer({ ...this.#options[at], maker, directory: server.directory, port: server.port }))
@@ -276,8 +279,8 @@ async function partitionsAt(address: string, topic: string): Promise<PartitionSt
 }
 
 /**
- * Brokers 1 to n and one ZooKeeper server (`ZOOKEEPER` chooses the maker) for a whole test file or suite. As with `useCluster`, the fields
- * of the result exist once tests run.
+ * Brokers 1 to n and one ZooKeeper server (`ZOOKEEPER` chooses Apache's or Ottla's) for a whole test file or suite. As with `useCluster`,
+ * the fields of the result exist once tests run.
  */
 export function useBrokers(makers: readonly Maker[], options: BrokersOptions = {}): { readonly brokers: Brokers } {
   const holder = {} as { brokers: Brokers }

@@ -1,4 +1,4 @@
-/** Ensembles of servers of either maker: starts, inspects and compares them. */
+/** Ensembles of Apache's and Ottla's servers: starts, inspects and compares them. */
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import { fourLetterWord, zookeeperServer, type ApacheRelease, type Maker, type S
 
 const host = nodeHost({ logger: silentLogger })
 
-/** The maker of a server: Ottla, or a release of Apache's. */
+/** Ottla's server, or a release of Apache's. */
 export type Make = 'ottla' | ApacheRelease
 export const makerOf = (make: Make): { maker: Maker; release?: ApacheRelease } =>
   make === 'ottla' ? { maker: 'ottla' } : { maker: 'apache', release: make }
@@ -91,8 +91,8 @@ export class Ensemble {
     return this.servers.map(({ address }) => address)
   }
   /**
-   * Replaces the stopped server at this place by one of another maker, or with additional settings, on the same folder and port. Does not
-   * start it.
+   * Replaces the stopped server at this place by Apache's or Ottla's, or by one with additional settings, on the same folder and port. Does
+   * not start it.
    */
   async replace(at: number, make: Make, config: ServerOptions['config'] = {}): Promise<Server> {
     const old = this.servers[at]

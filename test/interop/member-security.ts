@@ -1,4 +1,4 @@
-/** TLS and logins among the members of an ensemble, for both makers. */
+/** TLS and logins among the members of an ensemble, for Apache and Ottla. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 

@@ -1,4 +1,4 @@
-/** Starts search servers of both makers on free loopback ports. */
+/** Starts Elastic's and Ottla's search servers on free loopback ports. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { openSync, closeSync } from 'node:fs'

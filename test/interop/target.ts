@@ -13,12 +13,12 @@ import { where } from './programs.ts'
 
 export type Maker = 'ottla' | 'apache'
 
-/** The maker of the broker of `startCluster`: `TARGET`, by default Ottla. */
+/** Whose broker `startCluster` starts: `TARGET`, by default Ottla. */
 export const kafkaMaker = maker('TARGET', 'ottla')
-/** The maker of its ZooKeeper: `ZOOKEEPER`, by default that of the broker. */
+/** Whose ZooKeeper it starts: `ZOOKEEPER`, by default that of the broker. */
 export const zookeeperMaker = maker('ZOOKEEPER', kafkaMaker)
 
-/** The makers of the brokers of `useCluster`: `BROKERS=ottla,apache,ottla`, by default one broker of `TARGET`. */
+/** Whose brokers `useCluster` starts: `BROKERS=ottla,apache,ottla`, by default one broker of `TARGET`. */
 export const brokerMakers: readonly Maker[] = process.env.BROKERS
   ? process.env.BROKERS.split(',').map((value) => makerIn(value, 'BROKERS'))
   : [kafkaMaker]

@@ -20,7 +20,7 @@ export class Backlog {
     this.#counts = counts
   }
   /**
-   * `taken` runs when every output has accepted the events. Resolves when there is room for more. Rejects when an output cannot continue.
+   * `taken` runs when every output has accepted the events. Resolves when the buffer takes more. Rejects when an output cannot continue.
    */
   async ship(events: readonly ShippedEvent[], span: Span, taken: () => Promise<void>): Promise<void> {
     const size = Math.max(0, span.to - span.from)
@@ -45,7 +45,7 @@ export class Backlog {
     await taken()
     for (const output of this.#outputs) output.settled?.(span)
   }
-  /** `ship` stops waiting for room, because an output that is down would never make any. */
+  /** `ship` stops waiting for the buffer, because an output that is down would never drain it. */
   stop(): void {
     this.#isStopping = true
     this.#wake()

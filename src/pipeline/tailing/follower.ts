@@ -224,7 +224,7 @@ export class Follower {
     const catalog = this.#catalog
     const { closing, openMax, expectsRotation, rememberMs } = this.#options
     const { file } = one
-    // A file that is read to its end makes room for one that waits.
+    // A file that is read to its end gives its place to one that waits.
     const limits = catalog.openCount >= openMax ? { ...closing, insideMs: 0 } : closing
     if (file) await catalog.guarded(one.location, () => closeIfDue(catalog, one, file, limits))
     if (one.place === 'gone') return forgetIfDue(catalog, one, folders, rememberMs)

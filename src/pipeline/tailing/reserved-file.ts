@@ -1,5 +1,5 @@
 /**
- * A small text file that can be saved on a full disk. `<path>.reserve` holds room for two versions of it, which are overwritten in turn
+ * A small text file that can be saved on a full disk. `<path>.reserve` holds space for two versions of it, which are overwritten in turn
  * while the file itself cannot be replaced. Each half of the reserve is blank or begins with one line of JSON:
  *
  *     <checksum of the JSON> {"version":1,"base":<checksum of the file that it supersedes>,"number":<counts up>,"text":…}

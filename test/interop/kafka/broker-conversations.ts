@@ -1,4 +1,4 @@
-/** Sequences of requests about topics, logs and transactions, for a comparison of the responses of both makers' brokers. */
+/** Sequences of requests about topics, logs and transactions, for a comparison of the responses of Apache's and Ottla's brokers. */
 import type { Api, RequestTo, ResponseOf } from '../../../src/kafka/protocol/api.ts'
 import { AddPartitionsToTxn } from '../../../src/kafka/protocol/add-partitions-to-txn.ts'
 import { CreatePartitions } from '../../../src/kafka/protocol/create-partitions.ts'

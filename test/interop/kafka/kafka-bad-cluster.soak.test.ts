@@ -123,7 +123,7 @@ describeWith(makers.includes('apache') ? ['python', 'apache'] : ['python'], 'a c
   })
 
   test.skipIf(noMounts)(
-    `when the disk of a leader is full${noMounts ? ` (SKIPPED: ${noMounts})` : ''}: others lead, and it returns when there is room`,
+    `when the disk of a leader is full${noMounts ? ` (SKIPPED: ${noMounts})` : ''}: others lead, and it returns when there is space`,
     async () => {
       const server = brokers.server((await brokers.partitions(load.topic))[0].replicas[0])
       const id = brokers.id(server)

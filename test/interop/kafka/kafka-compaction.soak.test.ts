@@ -1,6 +1,6 @@
 /**
- * Both makers clean compacted partitions with transactions and tombstones in turn: on one folder, and as replicas of one partition whose
- * leader changes. Apache's DumpLogSegments reads every remaining file, and Ottla's tool must print the same.
+ * Apache and Ottla clean compacted partitions with transactions and tombstones in turn: on one folder, and as replicas of one partition
+ * whose leader changes. Apache's DumpLogSegments reads every remaining file, and Ottla's tool must print the same.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -234,7 +234,7 @@ function firstCleaned(server: Server, topic: string, since: number): number | un
 }
 
 const turns: readonly Maker[] = kafkaMaker === 'apache' ? ['apache', 'apache', 'apache'] : ['ottla', 'apache', 'ottla']
-describeWith(['apache', 'kcat'], 'compacted partitions of both makers', () => {
+describeWith(['apache', 'kcat'], 'compacted partitions of Apache and Ottla', () => {
   test(`${turns.join(', then ')} compact the same folder`, async () => {
     const zookeeper = await startZookeeper()
     servers.push(zookeeper)
@@ -261,7 +261,7 @@ describeWith(['apache', 'kcat'], 'compacted partitions of both makers', () => {
       const begin = await endOf(admin, topic)
       await load.round()
       const now = server
-      // Everything but the active segment is cleaned, including the segments of this maker.
+      // Everything but the active segment is cleaned, including the segments that this broker wrote.
       await until(`${maker} cleans ${topic} beyond ${begin}`, () => cleanedTo(now, topic) > begin)
       if (before !== undefined) expect(firstCleaned(server, topic, since), `${maker} goes on where the other one has ended`).toBe(before)
       await agrees([server.address], topic, load.expected)
@@ -272,7 +272,7 @@ describeWith(['apache', 'kcat'], 'compacted partitions of both makers', () => {
     }
   })
 
-  test("each maker's broker compacts its replica of one partition while the leader changes", async () => {
+  test("Apache's and Ottla's brokers compact their replicas of one partition while the leader changes", async () => {
     const cluster = (brokers = await Brokers.start([kafkaMaker], kafkaMaker === 'apache' ? ['apache', 'apache'] : ['ottla', 'apache'], {
       sessionTimeoutMs: 30_000,
       config: { ...cleaning, 'offsets.topic.replication.factor': 2, 'transaction.state.log.replication.factor': 2 },

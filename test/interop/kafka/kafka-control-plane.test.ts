@@ -1,4 +1,4 @@
-/** Brokers of both makers with a listener for the controller, as Strimzi configures them. */
+/** Apache's and Ottla's brokers with a listener for the controller, as Strimzi configures them. */
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { freePort } from '../../free-port.ts'
@@ -12,7 +12,7 @@ describeWith(['apache'], 'a cluster with control.plane.listener.name', () => {
   const servers: Server[] = []
   disposeOf(() => servers.toReversed())
 
-  test("each maker's controller leads the other maker's broker through that listener", async () => {
+  test("Apache's controller leads Ottla's broker through that listener, and the other way round", async () => {
     const zookeeper = await startZookeeper({ maker: 'ottla' })
     servers.push(zookeeper)
     const start = async (id: number, maker: Maker): Promise<Server> => {

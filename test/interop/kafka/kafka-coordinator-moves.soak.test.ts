@@ -1,5 +1,5 @@
 /**
- * The coordinator of an open or completed transaction moves to the other maker's broker and back. Before and after, the brokers return the
+ * The coordinator of an open or completed transaction moves between Apache's and Ottla's brokers. Before and after, the brokers return the
  * coordinator, the transaction's state, and the coordinator epoch of its markers.
  */
 import type { Kafka } from 'kafkajs'
@@ -37,7 +37,7 @@ const moves = [
 ] as const
 const stateTopic = '__transaction_state'
 
-describeWith(['apache'], 'transactions whose coordinator moves between the makers', () => {
+describeWith(['apache'], 'transactions whose coordinator moves between Apache and Ottla', () => {
   let zookeeper: Server
   const brokers: Server[] = []
   /** The brokers that can respond. */
@@ -188,7 +188,7 @@ describeWith(['apache'], 'transactions whose coordinator moves between the maker
           'it is complete',
           async () => (await described(to, transactionalId)).transactionState === (commits ? 'CompleteCommit' : 'CompleteAbort'),
         )
-        // The partitions of both makers have markers of the new coordinator.
+        // The partitions of Apache and Ottla have markers of the new coordinator.
         for (const id of [1, 2, 3])
           expect(await marked(id, { topic, partition: id - 1 }, before.producerId)).toEqual({ epoch: toEpoch, open: false })
         const admin = kafka.admin()

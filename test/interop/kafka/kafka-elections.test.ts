@@ -1,6 +1,6 @@
 /**
  * Leader elections on request, by configuration and by automatic balancing have the same results as with Apache's brokers, in a cluster of
- * three brokers of one maker. Also tests the responses about a topic that is created automatically.
+ * three brokers, all Apache's or all Ottla's. Also tests the responses about a topic that is created automatically.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Api, RequestTo, ResponseOf } from '../../../src/kafka/protocol/api.ts'

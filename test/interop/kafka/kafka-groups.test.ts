@@ -1,6 +1,6 @@
 /**
- * Consumer groups while members and brokers come and go, with Apache's VerifiableConsumer of Kafka 3.9, and on folders that the other maker
- * takes over.
+ * Consumer groups while members and brokers come and go, with Apache's VerifiableConsumer of Kafka 3.9, and on folders that the other
+ * implementation takes over.
  */
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'

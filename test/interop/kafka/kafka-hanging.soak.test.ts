@@ -1,6 +1,6 @@
 /**
  * Transactions that no coordinator knows block readers for ever. Apache's kafka-transactions.sh and Ottla's must find and abort them on
- * brokers of either maker, with the same output.
+ * Apache's and Ottla's brokers, with the same output.
  */
 import type { Kafka } from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'

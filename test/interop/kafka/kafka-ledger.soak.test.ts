@@ -1,7 +1,7 @@
 /**
  * Three brokers with three ZooKeeper servers under faults, while producers and consumers of kafkajs and librdkafka work. Every acknowledged
  * record must be there once, in order and at its offset, and every group must have received it. `BROKERS=ottla,apache,ottla` and
- * `ZOOKEEPER=apache` mix the makers. `SOAK=minutes` then runs all other faults once in random order, and further random ones. If all
+ * `ZOOKEEPER=apache` mix Apache and Ottla. `SOAK=minutes` then runs all other faults once in random order, and further random ones. If all
  * brokers are Ottla's, librdkafka has five requests in flight.
  */
 import { afterEach, describe, expect, test } from 'vitest'

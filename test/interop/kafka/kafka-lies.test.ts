@@ -1,5 +1,5 @@
 /**
- * Invalid requests of producers and coordinators, written byte by byte. Brokers of both makers refuse each with the same error code,
+ * Invalid requests of producers and coordinators, written byte by byte. Apache's and Ottla's brokers refuse each with the same error code,
  * nothing of it gets into the log, and valid requests still work.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

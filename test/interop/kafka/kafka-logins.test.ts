@@ -48,7 +48,7 @@ describeWith(['apache', 'kcat', 'kafka4', 'go'], 'a cluster whose clients and br
       'broker',
     ])
     expect(first.stdout).toBe("Completed updating config for entity: user-principal 'broker'.\n")
-    // Each maker's tool encrypts the password that the other maker's broker needs for its certificate.
+    // Apache's tool encrypts the password of the certificate of Ottla's broker, and the other way round.
     const storePassword = 'listener.name.certified.ssl.keystore.password=hush-hush,password.encoder.secret=shared'
     const args = ['--zookeeper', zookeeper.address, '--alter', '--entity-type', 'brokers', '--add-config', storePassword, '--entity-name']
     await java('kafka.admin.ConfigCommand', ...args, '1')
@@ -148,7 +148,7 @@ describeWith(['apache', 'kcat', 'kafka4', 'go'], 'a cluster whose clients and br
     }
   })
 
-  test('both brokers hold all records, written and read with each mechanism by the tools of both makers', async () => {
+  test('both brokers hold all records, written and read with each mechanism by Apache’s and Ottla’s tools', async () => {
     const config = (login: [Mechanism, string, string]): string => settingsFor(...login)
     await java(
       'org.apache.kafka.tools.TopicCommand',
@@ -233,7 +233,7 @@ describeWith(['apache', 'kcat', 'kafka4', 'go'], 'a cluster whose clients and br
     }
   })
 
-  test('brokers of both makers share the ACLs that the tools of both makers set', async () => {
+  test('Apache’s and Ottla’s brokers share the ACLs that the tools of both set', async () => {
     const root = settingsFor('PLAIN', 'alice', 'in the file')
     const argsFor = (address: string): string[] => ['--bootstrap-server', address, '--command-config', root]
     const own = async (address: string, ...args: string[]) =>
@@ -266,7 +266,7 @@ describeWith(['apache', 'kcat', 'kafka4', 'go'], 'a cluster whose clients and br
     expect(await own(ottla, '--list', '--topic', 'orders')).toContain('operation=READ, permissionType=ALLOW')
   })
 
-  test("a delegation token from either maker's broker and tool works at both brokers, with the tools of both", async () => {
+  test("a delegation token from Apache's or Ottla's broker and tool works at both brokers, with the tools of both", async () => {
     const alice = settingsFor('PLAIN', 'alice', 'in the file')
     const commands = [
       (...args: string[]) => java('org.apache.kafka.tools.DelegationTokenCommand', ...args),

@@ -1,7 +1,7 @@
 /**
- * Brokers of both makers on an ensemble of either, with controllers of either, and clusters of Ottla (or, with `TARGET=apache`, Apache)
- * alone. Topics are created, expanded and deleted, preferred leaders are elected, brokers stop in order, and a group's coordinator changes
- * makers. Apache's tools do all that.
+ * Apache's and Ottla's brokers on an ensemble of either, with controllers of either, and clusters of Ottla (or, with `TARGET=apache`,
+ * Apache) alone. Topics are created, expanded and deleted, preferred leaders are elected, brokers stop in order, and a group's coordinator
+ * moves between Apache and Ottla. Apache's tools do all that.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,8 +14,8 @@ import { succeed, until } from '../process.ts'
 import { describeWith, smallJava, unique, where } from '../programs.ts'
 import { disposeOf, kafkaMaker, type Maker } from '../target.ts'
 
-describeWith(['apache', 'python'], 'a cluster of one maker or both', () => {
-  // `SOAK=1` runs all combinations of controller and ensemble, and clusters of one maker.
+describeWith(['apache', 'python'], 'a cluster of Apache, Ottla or both', () => {
+  // `SOAK=1` runs all combinations of controller and ensemble, and unmixed clusters.
   const both: readonly Maker[] = ['ottla', 'apache']
   type Way = readonly [Make, readonly Maker[], readonly Maker[]]
   const pure: Way = [kafkaMaker, [kafkaMaker, kafkaMaker, kafkaMaker], [kafkaMaker]]
@@ -172,7 +172,7 @@ describeWith(['apache', 'python'], 'a cluster of one maker or both', () => {
           })
       }
 
-      test("members of both libraries follow their coordinator to the other maker's broker and back", async () => {
+      test("members of both libraries follow their coordinator between Apache's and Ottla's brokers", async () => {
         for (const [index, group] of load.groups.entries()) {
           const [to, from] = index === 0 ? both : both.toReversed()
           const first = brokers.servers.find((server) => server.maker === to) ?? brokers.servers[0]

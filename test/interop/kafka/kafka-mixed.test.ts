@@ -1,4 +1,4 @@
-/** One cluster of both makers: replication in both directions, leaders and controllers of each, and kills of each. */
+/** One cluster of Apache and Ottla: replication in both directions, leaders and controllers of each, and kills of each. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Producer } from 'kafkajs'
@@ -38,7 +38,7 @@ describeWith(['apache'], 'a cluster of one Ottla broker and two of Apache', () =
       await until(`all records of ${topic} are committed`, async () => (await brokers.ends(topic))[0] >= sent.length * 10)
   }
 
-  test('replicas of both makers hold the same bytes', async () => {
+  test('Apache’s and Ottla’s replicas hold the same bytes', async () => {
     await cluster.brokers.create(
       ...[
         [1, 2, 3],

@@ -99,7 +99,7 @@ describeWith(['apache'], "our tools beside Apache's", () => {
     },
   )
 
-  test('a group with members of both makers shares the partitions, and both tools describe it with the same lines', async () => {
+  test('a group with Apache’s and Ottla’s members shares the partitions, and both tools describe it with the same lines', async () => {
     const topic = await topicOf(4)
     const group = unique('group')
     const consume = [...server(), '--topic', topic, '--group', group, '--from-beginning', '--max-messages', '40', '--timeout-ms', '300000']

@@ -1,6 +1,6 @@
 /**
- * Clusters of both makers that use an older inter-broker protocol, as in the middle of an upgrade. Brokers of both makers become leaders
- * and controllers.
+ * Clusters of Apache and Ottla that use an older inter-broker protocol, as in the middle of an upgrade. Apache's and Ottla's brokers become
+ * leaders and controllers.
  */
 import { describe, expect, test } from 'vitest'
 import { useBrokers } from '../brokers.ts'

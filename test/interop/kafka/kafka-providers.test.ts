@@ -1,4 +1,4 @@
-/** Config providers: a broker of each maker starts with the same placeholders, and the tools of both makers read the same client file. */
+/** Config providers: Apache's and Ottla's brokers start with the same placeholders, and their tools read the same client file. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

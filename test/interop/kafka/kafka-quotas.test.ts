@@ -1,4 +1,4 @@
-/** Quotas of clients: Apache's tools set them, and its clients report how long each maker's broker makes them wait. */
+/** Quotas of clients: Apache's tools set them, and its clients report how long Apache's and Ottla's brokers make them wait. */
 import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'

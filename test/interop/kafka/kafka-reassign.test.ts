@@ -1,6 +1,6 @@
 /**
- * Apache's tool and Ottla's move partitions in a cluster of Ottla's brokers. `SOAK=1` also uses a cluster of both makers, with either as
- * the controller.
+ * Apache's tool and Ottla's move partitions in a cluster of Ottla's brokers. `SOAK=1` also uses a cluster of Apache and Ottla, with either
+ * as the controller.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * A cluster of both makers: consumers read from the replica in their rack, records are deleted on all replicas, and replicas move between
- * log directories.
+ * A cluster of Apache and Ottla: consumers read from the replica in their rack, records are deleted on all replicas, and replicas move
+ * between log directories.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

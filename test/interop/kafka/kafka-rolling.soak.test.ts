@@ -21,7 +21,7 @@ afterEach(async ({ task }) => {
   load = brokers = undefined
 })
 
-/** The makers in the order of the replacements. With `TARGET=apache`, Apache's brokers are restarted one by one. */
+/** Apache or Ottla, in the order of the replacements. With `TARGET=apache`, Apache's brokers are restarted one by one. */
 const makers: readonly Maker[] = kafkaMaker === 'apache' ? ['apache'] : ['ottla', 'apache']
 /** `SOAK=1` begins with the controller, and also uses an ensemble of Ottla's. */
 const ways: readonly [Make, 'first' | 'last'][] = [

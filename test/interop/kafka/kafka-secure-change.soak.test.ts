@@ -1,6 +1,6 @@
 /**
- * A running cluster of both makers' brokers changes from clear text to TLS with logins, one broker after the other, as Apache's manual
- * describes it. Producers and consumers work meanwhile, and nothing acknowledged may be lost, duplicated or reordered.
+ * A running cluster of Apache's and Ottla's brokers changes from clear text to TLS with logins, one broker after the other, as Apache's
+ * manual describes it. Producers and consumers work meanwhile, and nothing acknowledged may be lost, duplicated or reordered.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -39,7 +39,7 @@ const protection = {
   'ssl.truststore.password': 'hush-hush',
 }
 
-describeWith(['apache', 'python'], "brokers of both makers, Ottla's in the majority", () => {
+describeWith(['apache', 'python'], "Apache's and Ottla's brokers, Ottla's in the majority", () => {
   test('change from PLAINTEXT to SASL_SSL under load', { timeout: 1_200_000 }, async () => {
     brokers = await Brokers.start(['ottla'], ['ottla', 'apache', 'ottla'], { sessionTimeoutMs: 18_000 })
     const { servers } = brokers

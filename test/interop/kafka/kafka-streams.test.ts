@@ -1,5 +1,5 @@
 /**
- * Kafka Streams counts words exactly once, while the application and brokers are killed: with brokers of one maker, and with `SOAK=1` also
+ * Kafka Streams counts words exactly once, while the application and brokers are killed: with an unmixed cluster, and with `SOAK=1` also
  * with both in one cluster.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -24,7 +24,7 @@ for (let index = 0; index < lineCount; index++)
 
 const clusters: readonly (readonly [string, readonly Maker[]])[] = [
   [`three brokers of ${kafkaMaker}`, [kafkaMaker, kafkaMaker, kafkaMaker]],
-  ...(process.env.SOAK ? [['brokers of both makers', ['ottla', 'apache', 'ottla']] as const] : []),
+  ...(process.env.SOAK ? [['Apache’s and Ottla’s brokers', ['ottla', 'apache', 'ottla']] as const] : []),
 ]
 for (const [title, makers] of clusters) describeWith(['apache', 'kafka-streams'], `Kafka Streams on ${title}`, () => counting(makers))
 

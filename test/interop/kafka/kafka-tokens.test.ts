@@ -1,4 +1,4 @@
-/** Logins with tokens: both makers' brokers log in to each other, and serve Java's client, librdkafka and Ottla's tools. */
+/** Logins with tokens: Apache's and Ottla's brokers log in to each other, and serve Java's client, librdkafka and Ottla's tools. */
 import { generateKeyPairSync, sign } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'

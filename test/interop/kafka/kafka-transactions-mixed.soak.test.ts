@@ -1,6 +1,6 @@
 /**
- * Transactions in a cluster of both makers: each broker is replaced by one of the other maker on the same folder, while Kafka's
- * TransactionalMessageCopier works. Coordinators move with every replacement, and each maker sends markers to the other.
+ * Transactions in a cluster of Apache and Ottla: each broker of one is replaced by one of the other on the same folder, while Kafka's
+ * TransactionalMessageCopier works. Coordinators move with every replacement, and Apache and Ottla send markers to each other.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { kafkaAt } from '../kafkajs.ts'
@@ -11,7 +11,7 @@ import { startKafka, startZookeeper, type Maker, type Server } from '../target.t
 import { createTopics } from '../topics.ts'
 
 const portion = 1_500
-/** The broker and its replacement. Both makers lead, coordinate and follow in turn. */
+/** The broker and its replacement. Apache and Ottla lead, coordinate and follow in turn. */
 const replacements: readonly (readonly [0 | 1, Maker])[] = [
   [0, 'apache'],
   [1, 'ottla'],
@@ -19,7 +19,7 @@ const replacements: readonly (readonly [0 | 1, Maker])[] = [
   [1, 'apache'],
 ]
 
-describeWith(['apache'], 'transactions while brokers of both makers replace one another', () => {
+describeWith(['apache'], 'transactions while Apache’s and Ottla’s brokers replace one another', () => {
   let zookeeper: Server
   const brokers: Server[] = []
   const config = {

@@ -1,5 +1,5 @@
 /**
- * Kafka 3.9's verifiable clients with a cluster of one maker, and with `SOAK=1` also of both (kafka-mixed-cluster uses them without a
+ * Kafka 3.9's verifiable clients with a cluster of Apache or Ottla, and with `SOAK=1` also of both (kafka-mixed-cluster uses them without a
  * kill). A broker is killed while they produce, and no record may be missing.
  */
 import { writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * Typical clients of ZooKeeper, kazoo's recipes and a Kafka broker, with an ensemble of two makers and three releases under each leader.
+ * Typical clients of ZooKeeper, kazoo's recipes and a Kafka broker, with an ensemble of Ottla and releases of Apache under each leader.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ZooKeeperClient } from '../../../src/zookeeper/client/client.ts'

@@ -1,4 +1,6 @@
-/** Servers of both makers use the same folder in turn, after clean stops and after kills. Each serves what the other one has written. */
+/**
+ * Apache's and Ottla's servers use the same folder in turn, after clean stops and after kills. Each serves what the other one has written.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * Ensembles of three with a minority of either maker, and with `SOAK=1` in every order: writes through each server, kills of each, and
- * synchronization by DIFF and by SNAP.
+ * Ensembles of three with a minority of Apache's or Ottla's servers, and with `SOAK=1` in every order: writes through each server, kills of
+ * each, and synchronization by DIFF and by SNAP.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

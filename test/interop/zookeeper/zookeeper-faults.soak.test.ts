@@ -134,7 +134,7 @@ async function all(faults: Record<string, Fault>): Promise<void> {
   }
 }
 
-/** `SOAK` also uses both makers. */
+/** `SOAK` also uses Apache and Ottla. */
 const compositions: Make[][] = [
   [targetMake, targetMake, targetMake],
   ...(soakMinutes > 0 && targetMake === 'ottla' ? [['ottla', 'apache', 'ottla'] satisfies Make[]] : []),

@@ -62,7 +62,7 @@ const metric = async (server: Server, name: string): Promise<number> =>
   Number(new RegExp(`zk_${name}\\t(\\d+)`).exec(await fourLetterWord(server, 'mntr'))?.[1])
 
 describeWith(['apache', 'python', 'zkCli'], 'a member without a quorum', () => {
-  test('without a quorum it serves reads to kazoo and to both makers’ zkCli.sh -r, and with a quorum writes again', async () => {
+  test('without a quorum it serves reads to kazoo and to Apache’s and Ottla’s zkCli.sh -r, and with a quorum writes again', async () => {
     const [first, second, third] = await ensemble([zookeeperMaker, zookeeperMaker, zookeeperMaker], {
       'readonlymode.enabled': true,
       'localSessionsEnabled': true,
@@ -132,7 +132,7 @@ describeWith(['apache'], 'away for longer than a leader remembers', () => {
 })
 
 describeWith(['apache'], 'several addresses of one server', () => {
-  test('members of both makers listen at two addresses each', async () => {
+  test('Apache’s and Ottla’s members listen at two addresses each', async () => {
     await ensemble(['apache', 'ottla', 'apache'], { 'multiAddress.enabled': true })
     const client = await connect(servers[1])
     await made(client, '/several', 'x')

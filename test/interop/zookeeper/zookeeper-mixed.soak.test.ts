@@ -1,7 +1,7 @@
 /**
- * Ensembles of Ottla's servers and Apache's 3.8.0, 3.8.4 and 3.9 in every composition of three, and with an observer of either maker. Each
- * server leads, follows, and returns by DIFF, SNAP and TRUNC. The log of Apache's server tells which one it was, or Ottla's if Apache's
- * does not say.
+ * Ensembles of Ottla's servers and Apache's 3.8.0, 3.8.4 and 3.9 in every composition of three, and with an observer of Apache or Ottla.
+ * Each server leads, follows, and returns by DIFF, SNAP and TRUNC. The log of Apache's server tells which one it was, or Ottla's if
+ * Apache's does not say.
  */
 import { afterEach, expect, test } from 'vitest'
 import type { ZooKeeperClient } from '../../../src/zookeeper/client/client.ts'
@@ -57,7 +57,7 @@ const learnt: Record<Way, RegExp> = {
   SNAP: /Getting a snapshot from leader/,
 }
 const taught: Record<Way, RegExp> = { DIFF: /Sending DIFF zxid/, TRUNC: /the log is truncated/, SNAP: /Sending snapshot last zxid of peer/ }
-/** A killed learner starts again while a server of the other maker leads, and must be synchronized in this way. */
+/** A killed learner starts again (Ottla's under a leader of Apache, or the other way round), and must be synchronized in this way. */
 async function returns(at: number, way: Way): Promise<void> {
   const [leader, learner] = [await ensemble.leader(), ensemble.servers[at]]
   expect(leader.maker).not.toBe(learner.maker)

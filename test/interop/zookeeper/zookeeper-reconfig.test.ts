@@ -1,4 +1,4 @@
-/** kazoo and the zkCli of both makers add and remove members of ensembles with servers of both makers. */
+/** kazoo and Apache's and Ottla's zkCli add and remove members of ensembles with servers of both. */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, test } from 'vitest'
@@ -188,7 +188,7 @@ describeWith(['apache', 'zookeeper-3.8.0', 'zookeeper-3.9', 'python', 'zkCli'], 
   })
 
   test.each([[[own, 'zookeeper-3.8.0']], [['zookeeper-3.9', own]]] satisfies Make[][][])(
-    '%s: a single server is joined by the other maker’s, and then leaves the ensemble to it',
+    '%s: a single server is joined by the other implementation, and then leaves the ensemble to it',
     async ([maker, other]) => {
       await reserve(1, 2)
       await create(1, maker, [line(1)], { standaloneEnabled: false })
@@ -209,7 +209,7 @@ describeWith(['apache', 'zookeeper-3.8.0', 'zookeeper-3.9', 'python', 'zkCli'], 
     },
   )
 
-  test('zkCli of both makers prints the same for config and reconfig', async () => {
+  test('Apache’s and Ottla’s zkCli print the same for config and reconfig', async () => {
     await reserve(1, 2, 3)
     for (const id of [1, 2, 3])
       await create(

@@ -1,5 +1,5 @@
 /**
- * An ensemble of both makers changes from clear text to TLS and logins under load, one server after the other, and back. Nothing
+ * An ensemble of Apache and Ottla changes from clear text to TLS and logins under load, one server after the other, and back. Nothing
  * acknowledged is lost, and no session ends.
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Logins and TLS between ZooKeeper's servers and clients of both makers: Java, kazoo, brokers and tools. */
+/** Logins and TLS between Apache's and Ottla's ZooKeeper servers and their clients: Java, kazoo, brokers and tools. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -67,7 +67,7 @@ describeWith(['apache', 'python'], 'a ZooKeeper server whose clients log in', ()
     await Promise.all(makers.map(start))
   })
 
-  /** The command line of either maker. */
+  /** Apache's or Ottla's command line. */
   const shells: Readonly<
     Record<Maker, (flags: readonly string[], address: string, commands: readonly string[]) => ReturnType<typeof run>>
   > = {
@@ -94,11 +94,11 @@ describeWith(['apache', 'python'], 'a ZooKeeper server whose clients log in', ()
       return (error as ZooKeeperError).codeName
     }
   }
-  /** Every server with the command line of every maker. */
+  /** Every server with both command lines. */
   const pairs = makers.flatMap((maker) => makers.map((by) => ({ maker, by })))
   const addressOf = (maker: Maker): string => servers.get(maker)!.address
 
-  test('each server knows the clients of both makers by their certificates', async () => {
+  test('each server knows Apache’s and Ottla’s clients by their certificates', async () => {
     await Promise.all(
       pairs.map(async ({ maker, by }) => {
         const path = `/certified-${by}`
@@ -140,7 +140,7 @@ describeWith(['apache', 'python'], 'a ZooKeeper server whose clients log in', ()
     }
   })
 
-  test('brokers of both makers log in over TLS, at the server of the other maker, and protect the same znodes', async () => {
+  test('Apache’s and Ottla’s brokers log in over TLS, at each other’s ZooKeeper, and protect the same znodes', async () => {
     const acls = await Promise.all(
       makers.map(async (maker) => {
         const other = maker === 'ottla' ? 'apache' : 'ottla'
@@ -197,7 +197,7 @@ describeWith(['apache', 'python'], 'a ZooKeeper server whose clients log in', ()
   })
 })
 
-describeWith(['apache'], 'an ensemble of both makers with TLS and logins', () => {
+describeWith(['apache'], 'an ensemble of Apache and Ottla with TLS and logins', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-interop-members-'))
   let ensemble: Ensemble | undefined
   afterAll(async () => {

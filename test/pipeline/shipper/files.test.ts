@@ -80,7 +80,7 @@ test('lines are sent although the disk is full and positions cannot be saved', a
   disk.failure = () => undefined
   expect(numbers(await shipped(disk, inputOf('')))).toEqual(upTo(20))
 })
-test('events wait until a full disk has room, and each is written once', async () => {
+test('events wait until a full disk has space, and each is written once', async () => {
   const disk = new SimulatedDisk()
   disk.plant('/in.log', lines(0, 20))
   let isFull = true

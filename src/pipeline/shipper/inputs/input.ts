@@ -18,7 +18,7 @@ export interface InputContext extends ProcessorContext {
   /** Spans that an output needs again with the same limits. */
   readonly unfinished: readonly Span[]
 }
-/** `taken` runs when every output has accepted the events. Resolves when there is room for more. */
+/** `taken` runs when every output has accepted the events. Resolves when the buffer takes more. */
 export type Ship = (events: readonly ShippedEvent[], span: Span, taken: () => Promise<void>) => Promise<void>
 /** Whether there were events, events will come without new input, or neither. */
 export type Activity = 'busy' | 'soon' | 'idle'

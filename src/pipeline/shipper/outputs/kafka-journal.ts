@@ -89,7 +89,7 @@ export class KafkaJournal {
   static async open(disk: Disk, path: string): Promise<{ journal: KafkaJournal; sent: readonly SentBatch[] }> {
     const journal = new KafkaJournal(disk, path)
     for (const batch of read((await journal.#reserved.read()) ?? '', path)) journal.#batches.add(batch)
-    // This reserves room. If it fails, the first batch tries again and reports it.
+    // This reserves disk space. If it fails, the first batch tries again and reports it.
     await journal.#rewrite().catch(() => {})
     return { journal, sent: [...journal.#batches] }
   }

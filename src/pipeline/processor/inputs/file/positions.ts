@@ -7,7 +7,7 @@
  * a file, also after a truncation. Event ids contain it, so that a line has the same id when it is read again, and lines of another file
  * with the same inode have other ids.
  *
- * That format has no room for the checksums that recognize a content. They are in `<sincedb>.files`, which is saved first:
+ * That format has no field for the checksums that recognize a content. They are in `<sincedb>.files`, which is saved first:
  *
  *     { "version": 1, "sincedb": [checksums of the last and the next sincedb], "files": [{ "generation", …a `FileState` }] }
  *
