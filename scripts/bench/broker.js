@@ -27,9 +27,10 @@ import {
   stop,
   touchPages,
 } from './processes.js'
+import { hasKcat, producers } from './clients.js'
 import { undisturbed } from './stolen.js'
 
-const parts = ['start', 'batches', 'single']
+const parts = ['start', 'batches', 'single', 'clients']
 const {
   quick,
   only = parts,
@@ -153,7 +154,6 @@ async function measureBatches(maker, server, run, words, records, size) {
   }
   await load({ kind: 'deleted', ports, topic })
 }
-const hasKcat = spawnSync('kcat', ['-V']).status === 0
 function consumeWithKcat(port, topic, count) {
   const began = performance.now()
   // Prints nothing for a record, so that the time is that of librdkafka. With `-e` instead of a count, it would wait half a second for an
@@ -176,6 +176,15 @@ async function measureRequests(maker, server, run, connections, inFlight) {
   figures.note(`${name}, p99`, 'ms', maker, p99)
 }
 
+async function measureClient(maker, { port }, run, name, produce) {
+  if (maker === 'floor') return
+  const topic = `client-${name.replace(/\W+/g, '-')}-${run + 1}`
+  await load({ kind: 'created', ports: [port], topic, configs: { 'file.delete.delay.ms': 0 } })
+  const { records, seconds } = await undisturbed(() => produce(port, topic))
+  if (run >= 0) figures.note(name, '/s', maker, records / seconds, 'more')
+  await load({ kind: 'deleted', ports: [port], topic })
+}
+
 async function main() {
   if (only.includes('start')) for (let run = 0; run < runs; run++) for (const maker of makers) await measureStart(maker, run)
   const servers = new Map()
@@ -196,6 +205,8 @@ async function main() {
     await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 64, 1))
     await takeTurns(1, (maker, server, run) => measureRequests(maker, server, run, 64, 5))
   }
+  for (const [name, produce] of only.includes('clients') ? Object.entries(producers(libs, folder)) : [])
+    await takeTurns(1, (maker, server, run) => measureClient(maker, server, run, name, produce))
   for (const server of servers.values()) await server.stop()
 
   console.log(`${machine}\n\n${figures.table('one broker')}`)

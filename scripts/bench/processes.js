@@ -12,7 +12,11 @@ delete process.env['NODE_EXTRA_CA_CERTS']
 export const MiB = 1024 * 1024
 export const here = fileURLToPath(new URL('.', import.meta.url))
 export const onLinux = existsSync('/proc/self/stat')
-export const machine = `Node ${process.version}, ${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}, ${Math.round(totalmem() / 1e9)} GB`
+/** Both servers run under it. BBR spaces the packets of loopback with timers, which slows large responses. */
+const congestionFile = '/proc/sys/net/ipv4/tcp_congestion_control'
+const congestion = existsSync(congestionFile) ? `, ${readFileSync(congestionFile, 'utf8').trim()}` : ''
+const processors = `${availableParallelism()} × ${cpus()[0]?.model ?? 'CPU'}`
+export const machine = `Node ${process.version}, ${processors}, ${Math.round(totalmem() / 1e9)} GB${congestion}`
 
 export const median = (values) => values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms))
