@@ -12,11 +12,9 @@ import { connectSecurely, secureServer, undecidedServer } from './node-tls.ts'
 import { TlsWrites } from './node-tls-writes.ts'
 import { clock, timers } from './node-time.ts'
 import { Polling } from './polling.ts'
-import { systemCalls } from './system-calls.ts'
 
 /** Measured: up to this size, copying the pieces into one buffer costs less than writing them one by one. */
 const joinedMax = 16 * 1024
-const isLarge = ({ length }: { readonly length: number }): boolean => length >= 256 * 1024
 const handleOf = (socket: Socket) => (socket as unknown as { _handle?: { fd?: number; writeQueueSize?: number } | null })._handle
 const descriptorOf = (socket: Socket): number => handleOf(socket)?.fd ?? -1
 
@@ -32,7 +30,6 @@ class NodeConnection implements Connection {
   /** Set by the first write with a range. */
   #rangeWrites: RangeWrites | undefined
   #drained: (() => void) | undefined
-  #isPacedInVain: boolean
   readonly #polling: Polling | undefined
   readonly #busySockets: BusySockets | undefined
   #busyReads: BusyReads | undefined
@@ -50,7 +47,6 @@ class NodeConnection implements Connection {
     this.remotePort = socket.remotePort ?? 0
     this.localAddress = plainAddress(socket.localAddress ?? '')
     this.localPort = socket.localPort ?? 0
-    this.#isPacedInVain = this.remoteAddress === this.localAddress
     socket.setNoDelay(true)
   }
   get certificate(): Buffer | undefined {
@@ -101,22 +97,14 @@ class NodeConnection implements Connection {
       return true
     }
     if (this.#rangeWrites?.isBusy) return this.#rangeWrites.write(pieces, sent)
-    this.#stopPacing(pieces)
     const room = this.#tlsWrites ? this.#tlsWrites.write(pieces, sent) : this.#writePlain(pieces, sent)
     if (room) this.#polling?.responded(this)
     return room
   }
   #writeWithRanges(pieces: readonly (Uint8Array | FileRange)[], sent: (() => void) | undefined): boolean {
     if (this.#socket.destroyed) return this.write([], sent)
-    this.#stopPacing(pieces)
     this.#rangeWrites ??= new RangeWrites(this.#socket, this.#descriptor, () => this.#drained?.())
     return this.#rangeWrites.write(pieces, sent)
-  }
-  /** At the first large write, because the library for that takes time and memory. The socket must be open. */
-  #stopPacing(pieces: readonly { readonly length: number }[]): void {
-    if (!this.#isPacedInVain || !pieces.some(isLarge)) return
-    this.#isPacedInVain = false
-    systemCalls()?.stopPacing(descriptorOf(this.#socket))
   }
   #writePlain(pieces: readonly Uint8Array[], sent: (() => void) | undefined): boolean {
     const socket = this.#socket

@@ -16,8 +16,6 @@ const koffiPackage = '@koromix/koffi-linux-x64'
 
 const protectionNone = 0
 const mapShared = 1
-const protocolTcp = 6
-const tcpCongestion = 13
 const keepSize = 1
 const ext4Magic = 0xef53n
 const noSignal = 0x4000
@@ -53,7 +51,6 @@ export class SystemCalls {
   readonly #mmap
   readonly #mincore
   readonly #munmap
-  readonly #setsockopt
   readonly #mallocTrim
   readonly #pageSize: number
   readonly #position = new BigInt64Array(1)
@@ -72,7 +69,6 @@ export class SystemCalls {
     this.#mmap = libc.func('intptr_t mmap(intptr_t at, size_t size, int protection, int flags, int file, int64_t position)')
     this.#mincore = libc.func('int mincore(intptr_t at, size_t size, void *pages)')
     this.#munmap = libc.func('int munmap(intptr_t at, size_t size)')
-    this.#setsockopt = libc.func('int setsockopt(int socket, int level, int option, void *value, unsigned int size)')
     try {
       this.#mallocTrim = libc.func('int malloc_trim(size_t kept)')
     } catch {
@@ -100,14 +96,6 @@ export class SystemCalls {
   }
   reserve(file: number, position: number, size: number): boolean {
     return this.#fallocate(file, keepSize, position, size) === 0
-  }
-  /**
-   * For a connection within this machine. BBR would space its packets with timers, which takes a third of the throughput and protects no
-   * network. Every Linux has Reno and allows it. After an error the connection works as before.
-   */
-  stopPacing(socket: number): void {
-    const name = Buffer.from('reno')
-    this.#setsockopt(socket, protocolTcp, tcpCongestion, name, name.length)
   }
   /** Gives the free pages of glibc's heaps back to the system, also those between blocks that are in use. */
   releaseFreeMemory(): void {

@@ -1,6 +1,5 @@
-import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -117,14 +116,4 @@ test.runIf(hasSendfile)('written bytes are in the page cache, and a hole that wa
   file.truncateSync(2 * content.length)
   expect(file.isCached!(12_345, content.length - 12_345)).toBe(true)
   expect(file.isCached!(12_345, content.length + 10_000_000)).toBe(false)
-})
-
-test.runIf(hasSendfile && spawnSync('ss', ['-V']).status === 0)('a large write turns off the pacing of a local connection', async () => {
-  const { server } = await pair()
-  const congestion = () => spawnSync('ss', ['-Hti', `sport = :${server.localPort}`], { encoding: 'utf8' }).stdout.split('\n')[1]
-  const usual = readFileSync('/proc/sys/net/ipv4/tcp_congestion_control', 'utf8').trim()
-  server.write([content.subarray(0, 1_000)])
-  expect(congestion()).toContain(usual)
-  server.write([content.subarray(0, 1_000_000)])
-  expect(congestion()).toContain('reno')
 })
