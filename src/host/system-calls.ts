@@ -1,4 +1,4 @@
-/** System calls that Node lacks or makes slowly, through an optional library. Only for Linux on x64. */
+/** System calls that Node lacks or makes slowly, through an optional library. Only for Linux on x64, unless `OTTLA_SYSTEM_CALLS=off`. */
 import { closeSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { isMainThread } from 'node:worker_threads'
@@ -139,7 +139,9 @@ export class SystemCalls {
 }
 
 function load(): SystemCalls | undefined {
-  if (process.platform !== 'linux' || process.arch !== 'x64') return undefined
+  const setting = (process.env['OTTLA_SYSTEM_CALLS'] || 'on').trim().toLowerCase()
+  if (setting !== 'on' && setting !== 'off') process.emitWarning(`OTTLA_SYSTEM_CALLS=${setting} counts as off; write on or off`)
+  if (setting !== 'on' || process.platform !== 'linux' || process.arch !== 'x64') return undefined
   try {
     return new SystemCalls(createRequire(import.meta.url)(koffiPackage) as Koffi)
   } catch {

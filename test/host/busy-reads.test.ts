@@ -10,8 +10,8 @@ import type { Connection } from '../../src/host/host.ts'
 import { busyAfterReads, crowd } from '../../src/host/node-busy-reads.ts'
 import { nodeNetwork } from '../../src/host/node-network.ts'
 import { readyMax, SystemCalls } from '../../src/host/system-calls.ts'
+import { hasSystemCalls } from '../has-system-calls.ts'
 
-const isAvailable = process.platform === 'linux' && process.arch === 'x64'
 afterEach(() => void vi.restoreAllMocks())
 
 const turn = () => new Promise(setImmediate)
@@ -79,7 +79,7 @@ async function listener() {
   }
 }
 
-describe.runIf(isAvailable)('a busy connection', () => {
+describe.runIf(hasSystemCalls)('a busy connection', () => {
   test('is read and written by system calls, and its promises continue', async () => {
     const { client, server, owner } = await (await listener())()
     const [receive, send] = [vi.spyOn(SystemCalls.prototype, 'receive'), vi.spyOn(SystemCalls.prototype, 'send')]

@@ -6,9 +6,9 @@ import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { UnsentRangeError, type Connection, type DiskFile, type FileRange } from '../../src/host/host.ts'
 import { nodeHost } from '../../src/host/node.ts'
 import { NodeFile } from '../../src/host/node-file.ts'
+import { hasSystemCalls } from '../has-system-calls.ts'
 
 const { network, disk, timers } = nodeHost()
-const hasSendfile = process.platform === 'linux' && process.arch === 'x64'
 const folder = mkdtempSync(join(tmpdir(), 'ottla-ranges-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 afterEach(() => void vi.restoreAllMocks())
@@ -64,7 +64,7 @@ test.each(['with sendfile', 'where sendfile fails'])('bytes and ranges arrive in
   expect(sent).toEqual(['before', 'ranges', 'after'])
 })
 
-test.runIf(hasSendfile)('the process reads next to nothing of a range', async () => {
+test.runIf(hasSystemCalls)('the process reads next to nothing of a range', async () => {
   const file = aFile()
   const reads = vi.spyOn(file, 'readSync')
   const { server, receive } = await pair()
@@ -111,7 +111,7 @@ test('a file that has become too short ends the connection, and no other bytes t
   expect(error?.message).toBe(`${file.path} ends before byte 40000000`)
 })
 
-test.runIf(hasSendfile)('written bytes are in the page cache, and a hole that was never read is not', () => {
+test.runIf(hasSystemCalls)('written bytes are in the page cache, and a hole that was never read is not', () => {
   const file = aFile()
   file.truncateSync(2 * content.length)
   expect(file.isCached!(12_345, content.length - 12_345)).toBe(true)

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest'
-import { SystemCalls } from '../../src/host/system-calls.ts'
+import { SystemCalls, systemCalls } from '../../src/host/system-calls.ts'
+import { hasSystemCalls } from '../has-system-calls.ts'
+
+test('the calls exist on Linux for x64, unless OTTLA_SYSTEM_CALLS=off', () => {
+  expect(systemCalls() !== undefined).toBe(hasSystemCalls)
+})
 
 test('a C library without malloc_trim, such as musl, still provides the other calls', () => {
   const func = (declaration: string) => {

@@ -13,6 +13,7 @@ import { decodeBatches } from '../../../src/kafka/records/decode.ts'
 import { encodeBatch } from '../../../src/kafka/records/encode.ts'
 import { listening } from '../log/bench.ts'
 import { startBroker, versionsOf, type BrokerUnderTest } from './broker-under-test.ts'
+import { hasSystemCalls } from '../../has-system-calls.ts'
 
 const { events, logger } = listening()
 let broker: BrokerUnderTest
@@ -34,7 +35,7 @@ async function aTopic(topic: string, values: readonly (readonly Buffer[])[]) {
 }
 const valuesOf = (count: number, size: number): Buffer[] => Array.from({ length: count }, () => randomBytes(size))
 
-describe.runIf(process.platform === 'linux' && process.arch === 'x64')('with sendfile', () => {
+describe.runIf(hasSystemCalls)('with sendfile', () => {
   test('every version returns the records of large and small partitions, and those that need no conversion use it', async () => {
     const values = [valuesOf(5, 300_000), valuesOf(1, 10), [], valuesOf(40, 5_000)]
     const request = await aTopic('mixed', values)

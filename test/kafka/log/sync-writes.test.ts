@@ -7,6 +7,7 @@ import { nodeHost } from '../../../src/host/node.ts'
 import { NodeFile } from '../../../src/host/node-file.ts'
 import { SyncWrites } from '../../../src/kafka/log/sync-writes.ts'
 import { hostOn, openOn, produce, readAll } from './bench.ts'
+import { hasSystemCalls } from '../../has-system-calls.ts'
 
 afterEach(() => void vi.restoreAllMocks())
 
@@ -36,7 +37,7 @@ describe('stalls', () => {
 })
 
 describe('large appends', () => {
-  const isOnExt4 = process.platform === 'linux' && process.arch === 'x64' && statfsSync(tmpdir()).type === 0xef53
+  const isOnExt4 = hasSystemCalls && statfsSync(tmpdir()).type === 0xef53
   const large = (index: number) => [{ key: null, value: Buffer.alloc(400_000, index), timestamp: 1_700_000_000_000 }]
   async function opened() {
     const folder = mkdtempSync(join(tmpdir(), 'ottla-sync-writes-'))
