@@ -2,7 +2,7 @@
 import type { Host } from '../../src/host/host.ts'
 import { silentLogger } from '../../src/host/logger.ts'
 import { SearchApi } from '../../src/search/api/server.ts'
-import { SearchNode, type NodeParts } from '../../src/search/node.ts'
+import { SearchNode, type NodeParts } from '../../src/search/indices/node.ts'
 import { SimulatedDisk } from '../../src/simulation/disk.ts'
 import { seededRandom } from '../../src/simulation/random.ts'
 

@@ -1,7 +1,7 @@
 /** Names of indices with date math, and paths with a type. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { nodeHost } from '../../src/host/node.ts'
-import { applyPolicies } from '../../src/search/lifecycle.ts'
+import { applyPolicies } from '../../src/search/indices/lifecycle.ts'
 import { startServer, type Server } from './server.ts'
 
 const dayMs = 86_400_000

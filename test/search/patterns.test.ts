@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { prettyJson } from '../../src/search/api/json-text.ts'
-import { wildcard } from '../../src/search/names.ts'
+import { prettyJson } from '../../src/search/body/json-text.ts'
+import { wildcard } from '../../src/search/body/names.ts'
 import { luceneRegexp, wildcardPattern } from '../../src/search/query/lucene-regexp.ts'
 
 const textOf = (units: string) => fc.string({ unit: fc.constantFrom(...units), maxLength: 6 })

@@ -2,7 +2,7 @@
 import { nodeHost } from '../../src/host/node.ts'
 import { nodeHttpListener } from '../../src/host/node-http-server.ts'
 import { bodyBytesMax, SearchApi } from '../../src/search/api/server.ts'
-import { SearchNode, type NodeParts } from '../../src/search/node.ts'
+import { SearchNode, type NodeParts } from '../../src/search/indices/node.ts'
 import { nodeWatchdog } from '../../src/host/node-watchdog.ts'
 
 export interface Answered {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { nodeHost } from '../../src/host/node.ts'
-import { applyPolicies } from '../../src/search/lifecycle.ts'
-import { patternsOverlap } from '../../src/search/templates/pattern-overlap.ts'
+import { applyPolicies } from '../../src/search/indices/lifecycle.ts'
+import { patternsOverlap } from '../../src/search/indices/templates/pattern-overlap.ts'
 import { type Server, startServer } from './server.ts'
 
 let server: Server

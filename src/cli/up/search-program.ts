@@ -5,8 +5,8 @@ import { nodeHttpListener } from '../../host/node-http-server.ts'
 import { nodeHost } from '../../host/node.ts'
 import { Cors } from '../../search/api/cors.ts'
 import { bodyBytesMax, SearchApi } from '../../search/api/server.ts'
-import { applyPolicies } from '../../search/lifecycle.ts'
-import { SearchNode } from '../../search/node.ts'
+import { applyPolicies } from '../../search/indices/lifecycle.ts'
+import { SearchNode } from '../../search/indices/node.ts'
 import { nodeWatchdog } from '../../host/node-watchdog.ts'
 
 /** The interval of checks for old indices, as in Elasticsearch. */

@@ -1,11 +1,11 @@
 /** What all types of aggregations share: their input, their result and the buckets in them. */
-import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
+import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
 import type { SegmentView } from '../engine/searcher.ts'
-import type { SearchNode } from '../node.ts'
+import type { SearchNode } from '../indices/node.ts'
 import type { Json, QueryContext } from '../query/context.ts'
 import type { Matches } from '../query/matches.ts'
-import type { AggregationProfile } from '../results/profile.ts'
-import type { SearchRequest } from '../results/search-request.ts'
+import type { AggregationProfile } from './profile.ts'
+import type { SearchRequest } from '../hits/search-request.ts'
 
 /** The documents of one segment that an aggregation processes, in order. */
 export interface Group {

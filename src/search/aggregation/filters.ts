@@ -1,5 +1,5 @@
 /** Aggregations that select documents: by query, by missing values, by nested objects. */
-import { illegalArgument, parsingError } from '../api/errors.ts'
+import { illegalArgument, parsingError } from '../body/errors.ts'
 import { hasBit, MemberLists, membersOf, newBits, setBit } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
 import { documentsOf, parentOf } from '../query/nested-query.ts'

@@ -1,9 +1,9 @@
 /** Whether an index can answer the aggregations of a search. One that cannot is a failed shard, and the others still answer. */
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 import type { Field } from '../mapping/field.ts'
 import type { Json, QueryContext } from '../query/context.ts'
-import { columnField } from '../results/field-values.ts'
-import { sorterFor, sortOrders } from '../results/sort.ts'
+import { columnField } from '../hits/field-values.ts'
+import { sorterFor, sortOrders } from '../hits/sort.ts'
 import type { Aggregation } from './aggregation.ts'
 
 const isNumber = ({ storage }: Field): boolean => storage === 'numbers'

@@ -1,5 +1,5 @@
 /** The functions that `moving_fn` and `moving_avg` apply to the values of a window. */
-import { illegalArgument, parsingError } from '../api/errors.ts'
+import { illegalArgument, parsingError } from '../body/errors.ts'
 import type { Json } from '../query/context.ts'
 
 type WindowFunction = (values: readonly number[]) => number

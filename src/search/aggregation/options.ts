@@ -1,5 +1,5 @@
 /** The options of each type of aggregation. Those of Elasticsearch 8 and 9 and of OpenSearch are known too, even without an effect. */
-import { checkMembers } from '../api/known-fields.ts'
+import { checkMembers } from '../body/known-fields.ts'
 import type { Json } from '../query/context.ts'
 
 const values = 'field script missing value_type format'

@@ -1,9 +1,9 @@
 /** Pipeline aggregations, which use the results of other aggregations. */
-import { illegalArgument, invalidRequest, parsingError, SearchError } from '../api/errors.ts'
-import { double } from '../api/json-text.ts'
+import { illegalArgument, invalidRequest, parsingError, SearchError } from '../body/errors.ts'
+import { double } from '../body/json-text.ts'
 import type { Json } from '../query/context.ts'
-import { formatterOf } from '../results/field-values.ts'
-import { millisecondsOf } from '../units.ts'
+import { formatterOf } from '../hits/field-values.ts'
+import { millisecondsOf } from '../body/units.ts'
 import type { Aggregation, Result, Run } from './aggregation.ts'
 import { extendedStats, statisticsOf } from './metrics.ts'
 import { modelFunction, scriptedFunction } from './moving-windows.ts'

@@ -1,6 +1,6 @@
 /** Aggregations of points for maps: cells of a grid, the enclosing box, and the centre. */
-import { illegalArgument } from '../api/errors.ts'
-import { double } from '../api/json-text.ts'
+import { illegalArgument } from '../body/errors.ts'
+import { double } from '../body/json-text.ts'
 import { placeOf } from '../mapping/geo-point.ts'
 import type { Json } from '../query/context.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'

@@ -1,5 +1,5 @@
 /** Rounds times to calendar units or fixed intervals, in a time zone. */
-import { illegalArgument, SearchError } from '../api/errors.ts'
+import { illegalArgument, SearchError } from '../body/errors.ts'
 import { addLocal, floorLocal, type CalendarUnit } from '../dates/date-math.ts'
 import type { DateFormats } from '../dates/date-format.ts'
 

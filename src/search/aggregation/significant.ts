@@ -1,6 +1,6 @@
 /** `significant_terms` and `significant_text`: values that are more frequent in the results than in the whole index. */
-import { illegalArgument } from '../api/errors.ts'
-import { double, parseJson } from '../api/json-text.ts'
+import { illegalArgument } from '../body/errors.ts'
+import { double, parseJson } from '../body/json-text.ts'
 import { and, MemberLists } from '../engine/bits.ts'
 import type { Json } from '../query/context.ts'
 import { valuesAt } from '../query/term-queries.ts'

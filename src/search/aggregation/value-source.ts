@@ -1,12 +1,12 @@
 /** Reads the values for an aggregation from a field, with a replacement for missing ones. */
-import { illegalArgument, SearchError } from '../api/errors.ts'
+import { illegalArgument, SearchError } from '../body/errors.ts'
 import { parseDateMath } from '../dates/date-math.ts'
 import { dateValue } from '../mapping/values.ts'
 import type { NumbersPart } from '../engine/parts.ts'
 import { fieldTypes } from '../mapping/field-types.ts'
 import { Field } from '../mapping/field.ts'
 import type { Json } from '../query/context.ts'
-import { columnField, formatterOf, lowOf, type Formatter } from '../results/field-values.ts'
+import { columnField, formatterOf, lowOf, type Formatter } from '../hits/field-values.ts'
 import { needField, type Aggregation, type Group, type Run } from './aggregation.ts'
 
 export interface Source {

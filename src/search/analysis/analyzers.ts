@@ -1,6 +1,6 @@
 /** Analyzers and normalizers: those that every index has, and those that its settings define. */
 import type { Watchdog } from '../../host/host.ts'
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 import { StandardTokenizer } from './standard-tokenizer.ts'
 import type { Token } from './token.ts'
 import { tokenFilter, type TokenFilter } from './token-filters.ts'

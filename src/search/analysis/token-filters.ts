@@ -1,5 +1,5 @@
 /** Token filters by the names that index settings use. */
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 import { porterStem } from './porter-stemmer.ts'
 import { TokenCount, type Token } from './token.ts'
 import type { Settings } from './tokenizers.ts'

@@ -1,5 +1,5 @@
 /** The words that analyzers find. */
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 
 export interface Token {
   term: string

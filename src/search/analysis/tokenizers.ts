@@ -1,5 +1,5 @@
 /** Tokenizers by the names that index settings use. */
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 import { StandardTokenizer } from './standard-tokenizer.ts'
 import { TokenCount, type Token } from './token.ts'
 import { usePattern } from './user-pattern.ts'

@@ -1,7 +1,7 @@
 /** Regular expressions in index settings and mappings. Users write them in Java's syntax, and they can run away. */
 import type { Watchdog } from '../../host/host.ts'
 import { JavaPattern, JavaPatternError, quoted } from '../../text/java-pattern/java-pattern.ts'
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 
 const limitMs = 2_000
 /** Without groups, and with a repetition only at the end, a pattern has one way to match. The watchdog would cost more than it does. */

@@ -1,7 +1,7 @@
 /** The tables of `_cat`: text for people, with columns to choose and sort by, or JSON. */
-import { matches } from '../names.ts'
-import { illegalArgument } from './errors.ts'
-import type { ApiRequest } from './request.ts'
+import { matches } from '../body/names.ts'
+import { illegalArgument } from '../body/errors.ts'
+import type { ApiRequest } from '../body/request.ts'
 import type { Answer } from './router.ts'
 
 export interface Column<Row> {

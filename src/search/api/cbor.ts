@@ -1,6 +1,6 @@
 /** Decodes CBOR (RFC 8949), which Elasticsearch accepts besides JSON. */
-import { double } from './json-text.ts'
-import { valuesMax } from './limits.ts'
+import { double } from '../body/json-text.ts'
+import { valuesMax } from '../body/limits.ts'
 
 class CborError extends Error {}
 

@@ -1,7 +1,7 @@
 /** Elasticsearch's `http.cors.*`: the web pages of other origins that may use the server. */
 import type { HttpCall, HttpReply } from '../../host/http.ts'
 import { nearest } from '../../text/near.ts'
-import { listOf } from '../names.ts'
+import { listOf } from '../body/names.ts'
 
 const defaults: Readonly<Record<string, string>> = {
   'http.cors.enabled': 'false',

@@ -1,7 +1,7 @@
 /** `?filter_path=`: keeps only the members of a response that match a pattern, or drops those that match a pattern after `-`. */
-import { parseKept } from './json-text.ts'
+import { parseKept } from '../body/json-text.ts'
 import { JsonText } from '../../text/json.ts'
-import { byName, wildcard } from '../names.ts'
+import { byName, wildcard } from '../body/names.ts'
 
 /** The rest of a filter below a member of the response. */
 class Patterns {

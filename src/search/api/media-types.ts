@@ -1,12 +1,12 @@
 /** Converts YAML, CBOR and Smile bodies to JSON text, so that all other code only handles JSON. */
 import { isAlias, isMap, isScalar, isSeq, parseDocument, stringify, type ScalarTag } from 'yaml'
 import { Float } from '../../text/numbers.ts'
-import { parseKept } from './json-text.ts'
+import { parseKept } from '../body/json-text.ts'
 import { writeJson } from '../../text/json.ts'
 import { readCbor } from './cbor.ts'
-import { SearchError } from './errors.ts'
+import { SearchError } from '../body/errors.ts'
 import { readSmile } from './smile.ts'
-import { yamlBytesMax } from './limits.ts'
+import { yamlBytesMax } from '../body/limits.ts'
 import { decodeText } from '../../text/text-file.ts'
 
 type Format = 'json' | 'yaml' | 'cbor' | 'smile'

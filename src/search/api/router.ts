@@ -1,8 +1,8 @@
 /** Finds the handler of a request among the tables of `routes/`, and checks its parameters. */
-import type { SearchNode } from '../node.ts'
+import type { SearchNode } from '../indices/node.ts'
 import { nearest } from '../../text/near.ts'
-import { illegalArgument } from './errors.ts'
-import type { ApiRequest } from './request.ts'
+import { illegalArgument } from '../body/errors.ts'
+import type { ApiRequest } from '../body/request.ts'
 
 export interface Answer {
   status?: number

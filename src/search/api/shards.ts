@@ -1,5 +1,5 @@
 /** The member `_shards` of a response. An index is one store, and responds as if it had the configured number of shards. */
-import type { Index } from '../searchable-index.ts'
+import type { Index } from '../indices/searchable-index.ts'
 
 /** After a write: the number of configured copies, and the one that exists. */
 export function writtenShards(index: Index): Record<string, number> {

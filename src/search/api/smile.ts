@@ -6,8 +6,8 @@
  * Every value begins with a byte for its type. For short values it also contains the length or the value itself.
  */
 
-import { double } from './json-text.ts'
-import { valuesMax } from './limits.ts'
+import { double } from '../body/json-text.ts'
+import { valuesMax } from '../body/limits.ts'
 
 /** Strings of up to 64 bytes can be referenced. After 1024 of them, the table is cleared. */
 const sharedBytesMax = 64

@@ -1,7 +1,7 @@
 /** Date formats: the names and patterns that mappings, queries and aggregations use to parse and format dates. */
 import { civilOf, dayOf, daysIn, isoTime, msOfDay, weekdayOf } from '../../text/calendar.ts'
 import type { TimeZones } from '../../text/time-zones.ts'
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 
 /** `nanos`: the nanoseconds after the whole ms, 0 to 999,999. */
 export interface Moment {

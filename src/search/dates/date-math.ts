@@ -1,6 +1,6 @@
 /** Date math: `now-1d/d`, `2026-01-01||+1M`. */
 import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../../text/calendar.ts'
-import { illegalArgument, SearchError } from '../api/errors.ts'
+import { illegalArgument, SearchError } from '../body/errors.ts'
 import type { DateFormat, DateFormats, Moment } from './date-format.ts'
 
 export type CalendarUnit = 'y' | 'q' | 'M' | 'w' | 'd' | 'h' | 'm' | 's'

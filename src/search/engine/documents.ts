@@ -1,7 +1,7 @@
 /** The documents of one index: their versions and deletions, the state that searches see, and the state on disk. */
 import { versionAfter, versionMax, type Version } from './version.ts'
 import type { StandardTokenizer } from '../analysis/standard-tokenizer.ts'
-import { SearchError } from '../api/errors.ts'
+import { SearchError } from '../body/errors.ts'
 import type { DocumentParser } from '../mapping/document-parser.ts'
 import type { ParsedDocument } from '../mapping/parsed-document.ts'
 import { hasBit, newBits, setBit, type Bits } from './bits.ts'
@@ -9,7 +9,7 @@ import { SegmentBuilder, type NewDocument } from './segment-builder.ts'
 import { viewOf, type Searcher, type SegmentView } from './searcher.ts'
 import { versionAt, type Segment } from './segment.ts'
 import { SliceFiles } from './slice-files.ts'
-import { bytesOfText, noSource, type SourceBytes } from './source-bytes.ts'
+import { bytesOfText, noSource, type SourceBytes } from '../body/source-bytes.ts'
 import type { IndexStorage } from './storage.ts'
 
 export interface StoredDocument {

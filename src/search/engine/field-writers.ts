@@ -5,7 +5,7 @@ import type { Token } from '../analysis/token.ts'
 import type { Field } from '../mapping/field.ts'
 import { FloatList, IntList, VarintList } from './int-list.ts'
 import { lengthCode, type NumbersPart, type Part, type TermsPart, type TextPart } from './parts.ts'
-import type { SourceBytes } from './source-bytes.ts'
+import type { SourceBytes } from '../body/source-bytes.ts'
 import { hashFactor, hashOf, hashStart, TermTable } from './term-table.ts'
 
 /** A number, and the rest that a double cannot represent or the second number of a pair. */

@@ -14,7 +14,7 @@ import type { Part } from './parts.ts'
 import { Segment, type DocumentFacts } from './segment.ts'
 import { readSource } from './slice-log.ts'
 import { ByteTerms, type Terms } from './terms.ts'
-import { byName } from '../names.ts'
+import { byName } from '../body/names.ts'
 import { hashOf as hashOfBytes } from './term-table.ts'
 
 const magic = Buffer.from('OTTLASEG')

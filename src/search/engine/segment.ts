@@ -3,7 +3,7 @@ import { versionOf, type Version } from './version.ts'
 import { hasBit, newBits, nextBit, setBit, type Bits } from './bits.ts'
 import type { NumbersPart, Part, TermsPart, TextPart } from './parts.ts'
 import { Postings } from './postings.ts'
-import type { SourceBytes } from './source-bytes.ts'
+import type { SourceBytes } from '../body/source-bytes.ts'
 import { prefixRange, type ByteTerms, type Terms } from './terms.ts'
 import { TermsWriter } from './field-writers.ts'
 

@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path'
 import { restOf, versionOf, type Version } from './version.ts'
 import type { Disk } from '../../host/host.ts'
 import { crc32 } from '../../wire/crc32.ts'
-import type { SourceBytes } from './source-bytes.ts'
+import type { SourceBytes } from '../body/source-bytes.ts'
 
 const magic = Buffer.from('OTTLASRC')
 const formatVersion = 2

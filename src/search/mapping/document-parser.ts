@@ -1,11 +1,11 @@
 /** Parses a JSON document into the values of its fields for a segment. Unknown fields are added to the mapping. */
 import { Float } from '../../text/numbers.ts'
 import { hasUnusualNumbers, readJson } from '../../text/json.ts'
-import { parseJson } from '../api/json-text.ts'
-import { illegalArgument, SearchError } from '../api/errors.ts'
+import { parseJson } from '../body/json-text.ts'
+import { illegalArgument, SearchError } from '../body/errors.ts'
 import type { DateFormats } from '../dates/date-format.ts'
 import type { FieldValue } from '../engine/field-writers.ts'
-import { textOfBytes, type SourceBytes } from '../engine/source-bytes.ts'
+import { textOfBytes, type SourceBytes } from '../body/source-bytes.ts'
 import { dynamicField } from './dynamic-mapping.ts'
 import { DocumentScanner, Members, type ValueParser } from './document-scanner.ts'
 import { fieldTypes } from './field-types.ts'
@@ -13,7 +13,7 @@ import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { javaText, type Mapping } from './mapping.ts'
 import { newDocument, type ParsedDocument } from './parsed-document.ts'
 import { fieldValue } from './values.ts'
-import { byName } from '../names.ts'
+import { byName } from '../body/names.ts'
 import { TokenCount, type Token } from '../analysis/token.ts'
 
 type Json = Record<string, unknown>

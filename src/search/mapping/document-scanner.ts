@@ -4,7 +4,7 @@
  * It handles plain values of known fields. Other values are parsed as JSON and go through `DocumentParser`. What it accepts is valid JSON;
  * if it refuses a document, the whole text has to be parsed.
  */
-import type { SourceBytes } from '../engine/source-bytes.ts'
+import type { SourceBytes } from '../body/source-bytes.ts'
 import type { ParsedDocument } from './parsed-document.ts'
 import type { Dynamic, Field, ObjectField } from './field.ts'
 

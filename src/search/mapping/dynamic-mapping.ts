@@ -1,6 +1,6 @@
 /** Chooses the mapping of a field that is new in a document. */
 import type { DateFormats } from '../dates/date-format.ts'
-import { wildcard } from '../names.ts'
+import { wildcard } from '../body/names.ts'
 import type { Mapping } from './mapping.ts'
 
 type Json = Record<string, unknown>

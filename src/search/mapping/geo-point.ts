@@ -1,5 +1,5 @@
 /** Geographic points: the forms in documents and queries, and distances. */
-import { illegalArgument, SearchError } from '../api/errors.ts'
+import { illegalArgument, SearchError } from '../body/errors.ts'
 
 export interface Place {
   lat: number

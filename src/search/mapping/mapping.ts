@@ -1,9 +1,9 @@
 /** The mapping of one index: its fields, their changes by requests, and their form in responses. */
 import { writeJson } from '../../text/json.ts'
 import type { Analyzer, Analyzers } from '../analysis/analyzers.ts'
-import { illegalArgument, SearchError } from '../api/errors.ts'
+import { illegalArgument, SearchError } from '../body/errors.ts'
 import type { DateFormats } from '../dates/date-format.ts'
-import { isPattern, wildcard } from '../names.ts'
+import { isPattern, wildcard } from '../body/names.ts'
 import { fieldTypes, isDate } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { usePattern, watched } from '../analysis/user-pattern.ts'

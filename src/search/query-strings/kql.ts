@@ -2,8 +2,8 @@
 import { isDate } from './field-queries.ts'
 import { type KqlNode, type Literal, readKql } from './kql-grammar.ts'
 import type { QueryDsl } from './query-dsl.ts'
-import { hasParts } from '../names.ts'
-import { ClauseCount } from '../query/clause-count.ts'
+import { hasParts } from '../body/names.ts'
+import { ClauseCount } from '../body/clause-count.ts'
 
 export { KqlSyntaxError } from './kql-grammar.ts'
 

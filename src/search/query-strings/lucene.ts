@@ -3,7 +3,7 @@ import { fuzzyQuery, isAnalyzed, isDate, isOfText, prefixQuery } from './field-q
 import { type LuceneNode, type LuceneTerm, type Occur, readLucene } from './lucene-grammar.ts'
 import { bestOf, boosted, type IndexFields, matchNone, type QueryDsl } from './query-dsl.ts'
 import { boostedNames, type TargetField, targetFields } from './target-fields.ts'
-import { ClauseCount } from '../query/clause-count.ts'
+import { ClauseCount } from '../body/clause-count.ts'
 
 export { LuceneSyntaxError } from './lucene-grammar.ts'
 

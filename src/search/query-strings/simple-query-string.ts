@@ -7,7 +7,7 @@
 import { fuzzyQuery, isOfText, prefixQuery } from './field-queries.ts'
 import { bestOf, boosted, type IndexFields, matchNone, type QueryDsl } from './query-dsl.ts'
 import { boostedNames, type TargetField, targetFields } from './target-fields.ts'
-import { ClauseCount } from '../query/clause-count.ts'
+import { ClauseCount } from '../body/clause-count.ts'
 
 export interface SimpleQueryStringParameters {
   readonly query: string

@@ -1,9 +1,9 @@
 /** Compiles the query DSL to a query that can run: finds each type of query in its table. */
 import { nearest } from '../../text/near.ts'
-import { parsingError, SearchError } from '../api/errors.ts'
-import { placeOfKey } from '../api/json-position.ts'
+import { parsingError, SearchError } from '../body/errors.ts'
+import { placeOfKey } from '../body/json-position.ts'
 import type { Searcher } from '../engine/searcher.ts'
-import type { Index } from '../searchable-index.ts'
+import type { Index } from '../indices/searchable-index.ts'
 import { compoundQueries } from './compound.ts'
 import { QueryContext, type Json } from './context.ts'
 import { fullTextQueries } from './full-text.ts'
@@ -15,8 +15,8 @@ import { nestedQuery } from './nested-query.ts'
 import { queryStringQueries } from './query-string.ts'
 import { rangeQueries } from './range-query.ts'
 import { termQueries } from './term-queries.ts'
-import { parseBody } from '../api/body.ts'
-import { queryShape } from '../api/body-shapes.ts'
+import { parseBody } from '../body/body.ts'
+import { queryShape } from '../body/body-shapes.ts'
 
 type Compiler = (body: unknown, context: QueryContext) => Query
 

@@ -1,5 +1,5 @@
 /** Queries that combine other queries: `bool`, `dis_max`, `constant_score`, `boosting`, `function_score`. */
-import { parsingError } from '../api/errors.ts'
+import { parsingError } from '../body/errors.ts'
 import { and, andNot, fullBits, hasBit, membersOf, newBits, or, setBit, type Bits } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import { boostOf, checkOptions, type Json, type QueryContext } from './context.ts'
@@ -7,7 +7,7 @@ import { minimumOf } from './minimum-should-match.ts'
 import { boosted, constant, matchNone, scoreAt, type Matches, type Query } from './matches.ts'
 import { functionScore } from './function-score.ts'
 import { anyOf } from './term-queries.ts'
-import { checkClauses } from './clause-count.ts'
+import { checkClauses } from '../body/clause-count.ts'
 
 interface Clauses {
   must?: readonly Query[]

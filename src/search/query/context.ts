@@ -1,14 +1,14 @@
 /** The information that the compilation of a query needs: the index, its fields, and the segments to search. */
-import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
+import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
 import type { Bits } from '../engine/bits.ts'
 import type { Searcher, SegmentView } from '../engine/searcher.ts'
 import { ordinalOf } from '../engine/terms.ts'
 import type { Field } from '../mapping/field.ts'
-import { isPattern, wildcard } from '../names.ts'
-import type { Index } from '../searchable-index.ts'
+import { isPattern, wildcard } from '../body/names.ts'
+import type { Index } from '../indices/searchable-index.ts'
 import type { Matches, Query } from './matches.ts'
 import { statisticsOf, type FieldStatistics } from './scoring.ts'
-import { ClauseCount } from './clause-count.ts'
+import { ClauseCount } from '../body/clause-count.ts'
 
 export type Json = Record<string, unknown>
 

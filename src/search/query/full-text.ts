@@ -1,5 +1,5 @@
 /** Queries that analyze their text: the match family. */
-import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
+import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
 import type { Analyzer } from '../analysis/analyzers.ts'
 import type { Token } from '../analysis/token.ts'
 import { fullBits } from '../engine/bits.ts'
@@ -11,7 +11,7 @@ import { constant, matchNone, type Query } from './matches.ts'
 import { minimumOf } from './minimum-should-match.ts'
 import { phraseQuery, type PhraseSlot } from './phrase-query.ts'
 import { anyOf, fuzzyQuery, patternQuery, valueQuery, wordQuery } from './term-queries.ts'
-import { checkClauses } from './clause-count.ts'
+import { checkClauses } from '../body/clause-count.ts'
 
 const matchOptions =
   'query operator analyzer minimum_should_match fuzziness prefix_length max_expansions fuzzy_rewrite fuzzy_transpositions lenient cutoff_frequency zero_terms_query auto_generate_synonyms_phrase_query type slop'

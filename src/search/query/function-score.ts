@@ -1,5 +1,5 @@
 /** `function_score`: changes scores by fields, distance, random numbers and weights. */
-import { parsingError, SearchError } from '../api/errors.ts'
+import { parsingError, SearchError } from '../body/errors.ts'
 import { fullBits, hasBit, membersOf, newBits, setBit } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import { parseDateMath } from '../dates/date-math.ts'

@@ -1,5 +1,5 @@
 /** Queries for places, and queries that prefer documents by distance, date or a feature. */
-import { parsingError, SearchError } from '../api/errors.ts'
+import { parsingError, SearchError } from '../body/errors.ts'
 import { newBits, setBit } from '../engine/bits.ts'
 import type { Field } from '../mapping/field.ts'
 import { distance, metresOf, placeOf, type Place } from '../mapping/geo-point.ts'

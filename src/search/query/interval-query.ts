@@ -1,5 +1,5 @@
 /** `intervals` and span queries: conditions for the positions of words. Both use the same intervals. */
-import { illegalArgument, parsingError } from '../api/errors.ts'
+import { illegalArgument, parsingError } from '../body/errors.ts'
 import type { TextPart } from '../engine/parts.ts'
 import { newBits, setBit } from '../engine/bits.ts'
 import { ordinalOf, prefixRange } from '../engine/terms.ts'

@@ -2,7 +2,7 @@
  * Lucene's regular expressions, matched by derivatives: after each character, the rest of the text must match the derivative of the
  * expression. The time is linear in the length of the text, and the number of derivatives is limited.
  */
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 import { Expressions, type Expression, type Ranges } from './expressions.ts'
 
 const maxLength = 1000

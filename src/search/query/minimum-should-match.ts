@@ -1,4 +1,4 @@
-import { SearchError } from '../api/errors.ts'
+import { SearchError } from '../body/errors.ts'
 
 /** `minimum_should_match`: `2`, `-1`, `75%`, `-25%` or `3<90%` of `count` optional clauses. */
 export function minimumOf(given: unknown, count: number): number {

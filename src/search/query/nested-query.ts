@@ -1,5 +1,5 @@
 /** `nested`: searches each object of a nested field separately. */
-import { parsingError, SearchError } from '../api/errors.ts'
+import { parsingError, SearchError } from '../body/errors.ts'
 import { and, hasBit, membersOf, newBits, setBit, type Bits } from '../engine/bits.ts'
 import type { Segment } from '../engine/segment.ts'
 import type { SegmentView } from '../engine/searcher.ts'

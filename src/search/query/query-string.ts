@@ -1,6 +1,6 @@
 /** `query_string`, `simple_query_string` and `kql`: their parsers produce queries of other types. */
-import { parsingError, SearchError } from '../api/errors.ts'
-import { wildcard } from '../names.ts'
+import { parsingError, SearchError } from '../body/errors.ts'
+import { wildcard } from '../body/names.ts'
 import { KqlSyntaxError, parseKql } from '../query-strings/kql.ts'
 import { LuceneSyntaxError, parseLucene, QueryStringError, type QueryStringParameters } from '../query-strings/lucene.ts'
 import type { IndexFields } from '../query-strings/query-dsl.ts'
@@ -10,7 +10,7 @@ import { boostOf, fieldsOf, type Json, type QueryContext } from './context.ts'
 import type { Query } from './matches.ts'
 import { isTextType } from './full-text.ts'
 import { valueQuery } from './term-queries.ts'
-import { isPattern } from '../names.ts'
+import { isPattern } from '../body/names.ts'
 
 /** Information about the mapping for the parsers. */
 function indexFields(context: QueryContext): IndexFields {

@@ -1,5 +1,5 @@
 /** Ranges of numbers, dates, words and addresses, with date math. */
-import { illegalArgument, parsingError, SearchError } from '../api/errors.ts'
+import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
 import { parseDateMath } from '../dates/date-math.ts'
 import { newBits, setBit, type Bits } from '../engine/bits.ts'
 import { lowerBound, type Terms } from '../engine/terms.ts'

@@ -1,9 +1,9 @@
 /** `collapse`: returns only the best hit for each value of a field. */
 import { writeJson } from '../../text/json.ts'
-import { illegalArgument } from '../api/errors.ts'
+import { illegalArgument } from '../body/errors.ts'
 import type { Json } from '../query/context.ts'
-import { columnField, columnValues, formatterOf } from './field-values.ts'
-import type { Hit } from './top-hits.ts'
+import { columnField, columnValues, formatterOf } from '../hits/field-values.ts'
+import type { Hit } from '../hits/top-hits.ts'
 
 export interface Collapsed {
   readonly first: Hit

@@ -1,14 +1,14 @@
 /** Hits within a hit of `collapse`: the documents with the same value of the field. */
-import { double } from '../api/json-text.ts'
+import { double } from '../body/json-text.ts'
 import { newBits, setBit } from '../engine/bits.ts'
-import type { SearchNode } from '../node.ts'
+import type { SearchNode } from '../indices/node.ts'
 import type { Json } from '../query/context.ts'
 import { collapsed, type Collapsed } from './collapse.ts'
-import { hitBody } from './hit-body.ts'
-import { columnFields } from './shown-fields.ts'
-import { searchRequest, type SearchRequest } from './search-request.ts'
-import { sorterFor } from './sort.ts'
-import { mergeHits, topOfSegment, type Hit } from './top-hits.ts'
+import { hitBody } from '../hits/hit-body.ts'
+import { columnFields } from '../hits/shown-fields.ts'
+import { searchRequest, type SearchRequest } from '../hits/search-request.ts'
+import { sorterFor } from '../hits/sort.ts'
+import { mergeHits, topOfSegment, type Hit } from '../hits/top-hits.ts'
 
 /** The `inner_hits` of `collapse` for one value, by name. Undefined if the request does not have any. */
 export function collapsedHits(node: SearchNode, { hits }: Collapsed, request: SearchRequest): Json | undefined {

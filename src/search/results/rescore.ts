@@ -1,10 +1,10 @@
 /** `rescore`: applies a second, more expensive query to the first hits. */
-import { illegalArgument, parsingError } from '../api/errors.ts'
+import { illegalArgument, parsingError } from '../body/errors.ts'
 import { hasBit } from '../engine/bits.ts'
 import type { Json, QueryContext } from '../query/context.ts'
 import { scoreAt, type Query } from '../query/matches.ts'
-import type { SearchRequest } from './search-request.ts'
-import type { Hit } from './top-hits.ts'
+import type { SearchRequest } from '../hits/search-request.ts'
+import type { Hit } from '../hits/top-hits.ts'
 
 export function rescored(hits: readonly Hit[], steps: readonly Json[], request: SearchRequest): Hit[] {
   if (request.sort.some(({ path }) => path !== '_score')) throw illegalArgument(`Cannot use [sort] option in conjunction with [rescore].`)

@@ -3,12 +3,12 @@ import type { Version } from '../engine/version.ts'
 import { versionAt } from '../engine/segment.ts'
 import { and, membersOf } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
-import type { SearchNode } from '../node.ts'
-import type { Index } from '../searchable-index.ts'
-import type { SearchRequest } from './search-request.ts'
+import type { SearchNode } from '../indices/node.ts'
+import type { Index } from '../indices/searchable-index.ts'
+import type { SearchRequest } from '../hits/search-request.ts'
 import { dropOtherSlices, prepare } from './search.ts'
 import type { Target } from './targets.ts'
-import { mergeHits, topOfSegment, type Hit } from './top-hits.ts'
+import { mergeHits, topOfSegment, type Hit } from '../hits/top-hits.ts'
 
 export interface Selected {
   readonly index: Index

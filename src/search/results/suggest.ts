@@ -1,11 +1,11 @@
 /** `suggest`: corrections of words (`term`) and texts (`phrase`), and completions (`completion`). */
 import { JsonText } from '../../text/json.ts'
-import { parsingError } from '../api/errors.ts'
-import { Double, double } from '../api/json-text.ts'
+import { parsingError } from '../body/errors.ts'
+import { Double, double } from '../body/json-text.ts'
 import { prefixRange } from '../engine/terms.ts'
 import type { Json, QueryContext } from '../query/context.ts'
 import { editDistance } from '../query/lucene-regexp.ts'
-import { byName } from '../names.ts'
+import { byName } from '../body/names.ts'
 
 interface Option {
   text: string

@@ -1,7 +1,7 @@
 /** The indices of a search, each in its state at the beginning. */
 import type { Searcher } from '../engine/searcher.ts'
-import { matches as nameMatches } from '../names.ts'
-import type { Index } from '../searchable-index.ts'
+import { matches as nameMatches } from '../body/names.ts'
+import type { Index } from '../indices/searchable-index.ts'
 
 /** An index in a search. */
 export interface Target {

@@ -1,5 +1,5 @@
 /** The fields of a small index, for the parsers. */
-import { wildcard } from '../../../src/search/names.ts'
+import { wildcard } from '../../../src/search/body/names.ts'
 import type { IndexFields } from '../../../src/search/query-strings/query-dsl.ts'
 
 const types: Readonly<Record<string, string>> = {

@@ -1,14 +1,14 @@
 /** Aliases: other names of indices. */
-import { expansionOf } from '../../indices.ts'
-import type { Index } from '../../searchable-index.ts'
-import { isPattern, listOf, matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
-import { readAlias } from '../../templates/templates.ts'
-import { illegalArgument, invalidRequest, notFound, SearchError } from '../errors.ts'
-import { checkFields } from '../known-fields.ts'
-import type { ApiRequest } from '../request.ts'
+import { expansionOf } from '../../indices/indices.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { isPattern, listOf, matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { readAlias } from '../../indices/templates/templates.ts'
+import { illegalArgument, invalidRequest, notFound, SearchError } from '../../body/errors.ts'
+import { checkFields } from '../../body/known-fields.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
-import { aliasActionsShape } from '../body-shapes.ts'
+import { aliasActionsShape } from '../../body/body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 const aliasFields = ['filter', 'routing', 'index_routing', 'search_routing', 'is_write_index', 'is_hidden']

@@ -2,7 +2,7 @@
 import { JsonText, writeJson } from '../../../text/json.ts'
 import type { Written } from '../../engine/documents.ts'
 import type { Json } from '../../query/context.ts'
-import type { Index } from '../../searchable-index.ts'
+import type { Index } from '../../indices/searchable-index.ts'
 import { filterPath } from '../filter-path.ts'
 import type { Answer } from '../router.ts'
 import { writtenBody } from './documents.ts'

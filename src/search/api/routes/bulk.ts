@@ -1,14 +1,14 @@
 /** `_bulk`: many writes in one request, each with its own result. */
-import { parseKept } from '../json-text.ts'
-import type { Stored } from '../../commits.ts'
-import { diskRefusal } from '../../disk-space.ts'
+import { parseKept } from '../../body/json-text.ts'
+import type { Stored } from '../../indices/commits.ts'
+import { diskRefusal } from '../../indices/disk-space.ts'
 import { IntList } from '../../engine/int-list.ts'
-import { noSource, textOfBytes, type SourceBytes } from '../../engine/source-bytes.ts'
-import type { SearchNode } from '../../node.ts'
+import { noSource, textOfBytes, type SourceBytes } from '../../body/source-bytes.ts'
+import type { SearchNode } from '../../indices/node.ts'
 import type { Json } from '../../query/context.ts'
-import { sourceFilterOf, requestedSource, shownSource } from '../../results/source-filter.ts'
-import type { Index } from '../../searchable-index.ts'
-import { updateDocument } from '../../updates.ts'
+import { sourceFilterOf, requestedSource, shownSource } from '../../hits/source-filter.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { updateDocument } from '../../indices/updates.ts'
 import {
   checkConditions,
   deleteDocument,
@@ -18,14 +18,14 @@ import {
   versionTypeOf,
   writeIndex,
   type WriteOptions,
-} from '../../writes.ts'
-import { illegalArgument, invalidRequest, SearchError } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+} from '../../indices/writes.ts'
+import { illegalArgument, invalidRequest, SearchError } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { BulkItems } from './bulk-items.ts'
 import { refreshAfterWrite, writtenBody } from './documents.ts'
-import { bulkActionsMax } from '../limits.ts'
-import { parseBody } from '../body.ts'
+import { bulkActionsMax } from '../../body/limits.ts'
+import { parseBody } from '../../body/body.ts'
 
 interface Action {
   readonly kind: string

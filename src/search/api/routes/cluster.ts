@@ -1,13 +1,13 @@
 /** `_cluster`: health, settings, state and statistics. */
-import { checkDiskSetting, diskDefaults } from '../../disk-space.ts'
-import { healthOf, type IndexHealth, worst } from '../../health.ts'
-import { expansionOf } from '../../indices.ts'
-import type { Index } from '../../searchable-index.ts'
-import { type FlatSettings, flatSettings, nestedSettings } from '../../index-settings.ts'
-import { isPattern } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
-import { illegalArgument, SearchError } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import { checkDiskSetting, diskDefaults } from '../../indices/disk-space.ts'
+import { healthOf, type IndexHealth, worst } from '../../indices/health.ts'
+import { expansionOf } from '../../indices/indices.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { type FlatSettings, flatSettings, nestedSettings } from '../../indices/index-settings.ts'
+import { isPattern } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { illegalArgument, SearchError } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
 
 function counts(all: readonly IndexHealth[]): Record<string, number> {

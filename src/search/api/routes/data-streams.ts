@@ -1,16 +1,16 @@
 /** Data streams, and the rollover to a new index. */
-import type { DataStream } from '../../data-streams.ts'
-import { healthOf } from '../../health.ts'
-import type { Index } from '../../searchable-index.ts'
-import { isPattern, matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
-import { hasReached, rolloverOf } from '../../rollover.ts'
-import { readTemplateBody } from '../../templates/templates.ts'
-import { SearchError } from '../errors.ts'
-import { checkFields } from '../known-fields.ts'
-import type { ApiRequest } from '../request.ts'
+import type { DataStream } from '../../indices/data-streams.ts'
+import { healthOf } from '../../indices/health.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { isPattern, matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { hasReached, rolloverOf } from '../../indices/rollover.ts'
+import { readTemplateBody } from '../../indices/templates/templates.ts'
+import { SearchError } from '../../body/errors.ts'
+import { checkFields } from '../../body/known-fields.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
-import { indexShape } from '../body-shapes.ts'
+import { indexShape } from '../../body/body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 

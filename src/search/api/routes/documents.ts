@@ -1,14 +1,14 @@
 /** Single documents: index, create, get, delete, update, and several at once. */
-import { parseJson, parseKept } from '../json-text.ts'
+import { parseJson, parseKept } from '../../body/json-text.ts'
 import type { StoredDocument, Written } from '../../engine/documents.ts'
-import { wholeBytes } from '../../engine/source-bytes.ts'
-import type { SearchNode } from '../../node.ts'
+import { wholeBytes } from '../../body/source-bytes.ts'
+import type { SearchNode } from '../../indices/node.ts'
 import { queryContext } from '../../query/compile.ts'
 import type { Json } from '../../query/context.ts'
-import { storedFields } from '../../results/shown-fields.ts'
-import { requestedSource, shownSource, sourceFilterOf, sourceFor, wholeSource, type SourceFilter } from '../../results/source-filter.ts'
-import type { Index } from '../../searchable-index.ts'
-import { updateDocument } from '../../updates.ts'
+import { storedFields } from '../../hits/shown-fields.ts'
+import { requestedSource, shownSource, sourceFilterOf, sourceFor, wholeSource, type SourceFilter } from '../../hits/source-filter.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { updateDocument } from '../../indices/updates.ts'
 import {
   checkBlock,
   checkConditions,
@@ -20,15 +20,15 @@ import {
   versionTypeOf,
   writeIndex,
   type WriteOptions,
-} from '../../writes.ts'
-import { illegalArgument, indexNotFound, invalidRequest, parsingError, SearchError } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+} from '../../indices/writes.ts'
+import { illegalArgument, indexNotFound, invalidRequest, parsingError, SearchError } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { writtenShards } from '../shards.ts'
-import { listOf } from '../../names.ts'
-import { shardOf } from '../../shard-number.ts'
-import { parseBody } from '../body.ts'
-import { mgetShape } from '../body-shapes.ts'
+import { listOf } from '../../body/names.ts'
+import { shardOf } from '../../indices/shard-number.ts'
+import { parseBody } from '../../body/body.ts'
+import { mgetShape } from '../../body/body-shapes.ts'
 
 const writeParams =
   'wait_for_active_shards refresh routing timeout version version_type if_seq_no if_primary_term op_type pipeline require_alias include_type_name'

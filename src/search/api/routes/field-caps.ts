@@ -1,13 +1,13 @@
 /** `_field_caps`: the fields of several indices with their capabilities. Kibana builds its field lists from it. */
-import { expansionOf } from '../../indices.ts'
-import type { Index } from '../../searchable-index.ts'
-import { byName, listOf, matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
-import { searchRequest } from '../../results/search-request.ts'
+import { expansionOf } from '../../indices/indices.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { byName, listOf, matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { searchRequest } from '../../hits/search-request.ts'
 import { runSearch } from '../../results/search.ts'
 import { targetsOf } from '../../results/targets.ts'
-import { illegalArgument } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import { illegalArgument } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
 
 interface Capability {

@@ -1,5 +1,5 @@
 /** The name and version of the server, which clients request first. */
-import { version } from '../../node.ts'
+import { version } from '../../indices/node.ts'
 import { route, type Route } from '../router.ts'
 
 export const infoRoutes: readonly Route[] = [

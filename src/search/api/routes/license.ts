@@ -1,6 +1,6 @@
 /** `_license` and `_xpack`. Filebeat and Logstash refuse a server without them. */
 import { isoTime } from '../../../text/calendar.ts'
-import type { SearchNode } from '../../node.ts'
+import type { SearchNode } from '../../indices/node.ts'
 import { type Answer, route, type Route } from '../router.ts'
 
 /** Clients check the type before they send documents. It enables nothing: this server has no paid features. */

@@ -1,19 +1,19 @@
 /** Mappings and settings of existing indices, and `_analyze`. */
 import type { Analyzer } from '../../analysis/analyzers.ts'
 import type { Token } from '../../analysis/token.ts'
-import { expansionOf } from '../../indices.ts'
-import { checkSettings, flatSettings } from '../../index-settings.ts'
+import { expansionOf } from '../../indices/indices.ts'
+import { checkSettings, flatSettings } from '../../indices/index-settings.ts'
 import { fieldJson, unwrapped } from '../../mapping/mapping.ts'
-import { matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
+import { matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
 import type { Json } from '../../query/context.ts'
-import type { Index } from '../../searchable-index.ts'
-import { checkBlock } from '../../writes.ts'
-import { illegalArgument, indexNotFound, invalidRequest, SearchError } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { checkBlock } from '../../indices/writes.ts'
+import { illegalArgument, indexNotFound, invalidRequest, SearchError } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { settingsBody, shownSettings } from './indices.ts'
-import { mappingShape } from '../body-shapes.ts'
+import { mappingShape } from '../../body/body-shapes.ts'
 
 function getMapping(node: SearchNode, request: ApiRequest): Answer {
   const indices = node.indices.resolve(request.text('index'), expansionOf(request, { closed: true }))

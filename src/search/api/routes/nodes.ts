@@ -1,10 +1,10 @@
 /** `_nodes`: describes the only server, for clients that look for others. */
-import { nestedSettings } from '../../index-settings.ts'
-import type { SearchNode } from '../../node.ts'
-import { bodyBytesMax } from '../limits.ts'
-import { matches } from '../../names.ts'
-import { illegalArgument } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import { nestedSettings } from '../../indices/index-settings.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { bodyBytesMax } from '../../body/limits.ts'
+import { matches } from '../../body/names.ts'
+import { illegalArgument } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
 
 const roles = ['data', 'data_cold', 'data_content', 'data_frozen', 'data_hot', 'data_warm', 'ingest', 'master', 'remote_cluster_client']

@@ -1,8 +1,8 @@
 /** `_ingest/pipeline`: stores pipelines, so that bulk requests can name them. This server has no processors. */
-import { isPattern, matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
-import { notFound, SearchError } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import { isPattern, matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { notFound, SearchError } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }

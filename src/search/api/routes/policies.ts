@@ -1,12 +1,12 @@
 /** `_ilm`: lifecycle policies. */
 import { isoTime } from '../../../text/calendar.ts'
-import { expansionOf } from '../../indices.ts'
-import { matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
-import { illegalArgument, notFound } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import { expansionOf } from '../../indices/indices.ts'
+import { matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
+import { illegalArgument, notFound } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
-import { policyShape } from '../body-shapes.ts'
+import { policyShape } from '../../body/body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 const phaseNames = ['hot', 'warm', 'cold', 'frozen', 'delete']

@@ -1,10 +1,10 @@
 /** `_stats`: the size of indices, and the number of requests since the start. */
-import { expansionOf } from '../../indices.ts'
-import type { SearchNode } from '../../node.ts'
+import { expansionOf } from '../../indices/indices.ts'
+import type { SearchNode } from '../../indices/node.ts'
 import type { Json } from '../../query/context.ts'
-import type { Index } from '../../searchable-index.ts'
-import { illegalArgument } from '../errors.ts'
-import type { ApiRequest } from '../request.ts'
+import type { Index } from '../../indices/searchable-index.ts'
+import { illegalArgument } from '../../body/errors.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { route, type Answer, type Route } from '../router.ts'
 import { allShards } from '../shards.ts'
 

@@ -1,6 +1,6 @@
 /** Index templates, component templates and the older `_template`. */
-import { isPattern, matches } from '../../names.ts'
-import type { SearchNode } from '../../node.ts'
+import { isPattern, matches } from '../../body/names.ts'
+import type { SearchNode } from '../../indices/node.ts'
 import {
   type ComponentTemplate,
   type DataStreamTemplate,
@@ -8,12 +8,12 @@ import {
   type LegacyTemplate,
   readTemplateBody,
   shownTemplate,
-} from '../../templates/templates.ts'
-import { illegalArgument, notFound, SearchError } from '../errors.ts'
-import { checkFields } from '../known-fields.ts'
-import type { ApiRequest } from '../request.ts'
+} from '../../indices/templates/templates.ts'
+import { illegalArgument, notFound, SearchError } from '../../body/errors.ts'
+import { checkFields } from '../../body/known-fields.ts'
+import type { ApiRequest } from '../../body/request.ts'
 import { type Answer, route, type Route } from '../router.ts'
-import { indexShape, templateShape } from '../body-shapes.ts'
+import { indexShape, templateShape } from '../../body/body-shapes.ts'
 
 const acknowledged: Answer = { body: { acknowledged: true } }
 const missing = (name: string) => new SearchError(404, 'index_template_missing_exception', `index_template [${name}] missing`)
