@@ -101,11 +101,46 @@ export const doors: readonly Door[] = [
     may: ['pipeline/elastic', 'pipeline/lumberjack', 'pipeline/tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'],
   },
   { room: 'pipeline/audit', may: ['pipeline/elastic', 'kafka/client', 'kafka/protocol', 'kafka/records'] },
-  { room: 'search', may: [] },
   {
     room: 'pipeline/processor',
     may: ['pipeline/elastic', 'pipeline/lumberjack', 'pipeline/tailing', 'security', 'kafka/client', 'kafka/protocol', 'kafka/records'],
   },
+
+  { room: 'search/body', may: [] },
+  { room: 'search/dates', may: ['search/body'] },
+  { room: 'search/analysis', may: ['search/body'] },
+  { room: 'search/mapping', may: ['search/body', 'search/dates', 'search/analysis'] },
+  { room: 'search/engine', may: ['search/body', 'search/analysis', 'search/mapping'] },
+  { room: 'search/indices', may: ['search/body', 'search/dates', 'search/analysis', 'search/mapping', 'search/engine'] },
+  { room: 'search/query-strings', may: ['search/body'] },
+  {
+    room: 'search/query',
+    may: ['search/body', 'search/dates', 'search/analysis', 'search/mapping', 'search/engine', 'search/indices', 'search/query-strings'],
+  },
+  {
+    room: 'search/hits',
+    may: ['search/body', 'search/dates', 'search/analysis', 'search/mapping', 'search/engine', 'search/indices', 'search/query'],
+  },
+  {
+    room: 'search/aggregation',
+    may: ['search/body', 'search/dates', 'search/mapping', 'search/engine', 'search/indices', 'search/query', 'search/hits'],
+    because: '`top_hits` shows hits inside a bucket',
+  },
+  { room: 'search/results', may: ['search/body', 'search/engine', 'search/indices', 'search/query', 'search/hits', 'search/aggregation'] },
+  {
+    room: 'search/api',
+    may: [
+      'search/body',
+      'search/analysis',
+      'search/mapping',
+      'search/engine',
+      'search/indices',
+      'search/query',
+      'search/hits',
+      'search/results',
+    ],
+  },
+
   { room: 'console', may: ['kafka/admin', 'kafka/client', 'kafka/protocol', 'zookeeper/client', 'pipeline/elastic', 'security'] },
   {
     room: 'cli',
@@ -131,7 +166,9 @@ export const doors: readonly Door[] = [
       'zookeeper/security',
       'pipeline/processor',
       'pipeline/shipper',
-      'search',
+      'search/api',
+      'search/indices',
+      'search/query-strings',
       'pipeline/audit',
       'pipeline/elastic',
       'console',

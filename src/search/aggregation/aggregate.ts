@@ -1,7 +1,7 @@
 /** Runs the aggregations of a search: finds each type in its table, and combines the results. */
 import { parsingError, SearchError } from '../body/errors.ts'
 import { placeOfKey } from '../body/json-position.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 import { AggregationProfile } from './profile.ts'
 import { documentCount, type Aggregation, type Aggregator, type Group, type Result, type Run } from './aggregation.ts'
 import { compositeAggregations } from './composite.ts'

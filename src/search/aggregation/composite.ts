@@ -1,8 +1,7 @@
 /** `composite`: every combination of several values, page by page. */
 import { writeJson } from '../../text/json.ts'
 import { illegalArgument, parsingError } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
-import type { Json } from '../query/context.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { exactNumber, isFraction, lowOf } from '../hits/field-values.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
 import { inside, tooManyBuckets, type Aggregator, type Group, type Run } from './aggregation.ts'

@@ -1,7 +1,6 @@
 /** `date_histogram` and `auto_date_histogram`: counts documents over time. */
 import { illegalArgument } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
-import type { Json } from '../query/context.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { countBuckets, inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
 import { calendarUnit, rounding, type Rounding } from './rounding.ts'

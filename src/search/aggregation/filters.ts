@@ -1,7 +1,7 @@
 /** Aggregations that select documents: by query, by missing values, by nested objects. */
 import { illegalArgument, parsingError } from '../body/errors.ts'
 import { hasBit, MemberLists, membersOf, newBits, setBit } from '../engine/bits.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 import { documentsOf, parentOf } from '../query/nested-query.ts'
 import { scoreAt } from '../query/matches.ts'
 import { documentCount, inside, needField, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'

@@ -1,7 +1,6 @@
 /** `histogram`: buckets of equal width. */
 import { illegalArgument } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
-import type { Json } from '../query/context.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { countBuckets, inside, type Aggregator, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
 import { orderOf, sortBuckets } from './terms.ts'

@@ -1,7 +1,8 @@
 /** Whether an index can answer the aggregations of a search. One that cannot is a failed shard, and the others still answer. */
 import { illegalArgument } from '../body/errors.ts'
 import type { Field } from '../mapping/field.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
+import type { QueryContext } from '../query/context.ts'
 import { columnField } from '../hits/field-values.ts'
 import { sorterFor, sortOrders } from '../hits/sort.ts'
 import type { Aggregation } from './aggregation.ts'

@@ -1,6 +1,6 @@
 /** The functions that `moving_fn` and `moving_avg` apply to the values of a window. */
 import { illegalArgument, parsingError } from '../body/errors.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 
 type WindowFunction = (values: readonly number[]) => number
 

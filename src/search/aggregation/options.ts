@@ -1,6 +1,6 @@
 /** The options of each type of aggregation. Those of Elasticsearch 8 and 9 and of OpenSearch are known too, even without an effect. */
 import { checkMembers } from '../body/known-fields.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 
 const values = 'field script missing value_type format'
 const counts = 'size shard_size min_doc_count shard_min_doc_count include exclude execution_hint'

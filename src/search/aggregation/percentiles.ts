@@ -1,8 +1,7 @@
 /** Percentiles, percentile ranks and the median absolute deviation. */
 import { writeJson } from '../../text/json.ts'
 import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
-import type { Json } from '../query/context.ts'
+import { double, type Json } from '../body/json-text.ts'
 import type { Aggregation, Aggregator, Group } from './aggregation.ts'
 import { FloatList } from '../engine/int-list.ts'
 import { eachNumber, sourceOf, type Source } from './value-source.ts'

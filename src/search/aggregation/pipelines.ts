@@ -1,7 +1,6 @@
 /** Pipeline aggregations, which use the results of other aggregations. */
 import { illegalArgument, invalidRequest, parsingError, SearchError } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
-import type { Json } from '../query/context.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { formatterOf } from '../hits/field-values.ts'
 import { millisecondsOf } from '../body/units.ts'
 import type { Aggregation, Result, Run } from './aggregation.ts'

@@ -1,8 +1,7 @@
 /** Aggregations of points for maps: cells of a grid, the enclosing box, and the centre. */
 import { illegalArgument } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { placeOf } from '../mapping/geo-point.ts'
-import type { Json } from '../query/context.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { Buckets } from './buckets.ts'
 import { eachRange, sourceOf } from './value-source.ts'

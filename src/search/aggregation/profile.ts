@@ -1,6 +1,6 @@
 /** `profile: true`: the duration of each query and aggregation, in the form that Kibana's profiler displays. */
 import { writeJson } from '../../text/json.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 
 /** The parts of an aggregation that its profile shows. */
 interface Profiled {

@@ -1,7 +1,6 @@
 /** Buckets with given bounds: of numbers, dates, addresses and distances. */
 import { illegalArgument, parsingError } from '../body/errors.ts'
-import { double } from '../body/json-text.ts'
-import type { Json } from '../query/context.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { addressTerm, addressText, blockBounds } from '../mapping/ip-address.ts'
 import { distance, metresIn, placeOf } from '../mapping/geo-point.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'

@@ -1,8 +1,7 @@
 /** `significant_terms` and `significant_text`: values that are more frequent in the results than in the whole index. */
 import { illegalArgument } from '../body/errors.ts'
-import { double, parseJson } from '../body/json-text.ts'
+import { double, parseJson, type Json } from '../body/json-text.ts'
 import { and, MemberLists } from '../engine/bits.ts'
-import type { Json } from '../query/context.ts'
 import { valuesAt } from '../query/term-queries.ts'
 import { documentCount, inside, needField, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'
 import { acceptance, bucketsByValue, keyBody, typePrefix, type Key, type ValueBucket } from './terms.ts'

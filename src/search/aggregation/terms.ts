@@ -1,7 +1,7 @@
 /** Buckets by value: `terms`, `rare_terms` and `multi_terms`. */
 import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
-import { Double, double } from '../body/json-text.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import { Double, double, type Json } from '../body/json-text.ts'
+import type { QueryContext } from '../query/context.ts'
 import { luceneRegexp } from '../query/lucene-regexp.ts'
 import { murmur3 } from '../indices/shard-number.ts'
 import { exactNumber, isFraction, lowOf } from '../hits/field-values.ts'

@@ -5,7 +5,7 @@ import { dateValue } from '../mapping/values.ts'
 import type { NumbersPart } from '../engine/parts.ts'
 import { fieldTypes } from '../mapping/field-types.ts'
 import { Field } from '../mapping/field.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 import { columnField, formatterOf, lowOf, type Formatter } from '../hits/field-values.ts'
 import { needField, type Aggregation, type Group, type Run } from './aggregation.ts'
 

@@ -1,5 +1,4 @@
 /** Splits ASCII text into words like `StandardTokenizer`, but from bytes. Log lines rarely have other characters. */
-import type { IntList } from '../engine/int-list.ts'
 import { wordLengthMax } from './standard-tokenizer.ts'
 
 const letter = 1
@@ -22,7 +21,7 @@ for (const [kind, characters] of [
   for (const character of characters) kinds[character.charCodeAt(0)] = kind
 
 /** Appends the beginning and the end of each word to `words`. */
-export function asciiWords(bytes: Buffer, start: number, end: number, words: IntList): void {
+export function asciiWords(bytes: Buffer, start: number, end: number, words: { push(place: number): void }): void {
   for (let at = start; at < end;) {
     let previous = kinds[bytes[at]]
     if (previous === 0 || previous > underscore) {

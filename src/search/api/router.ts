@@ -3,6 +3,7 @@ import type { SearchNode } from '../indices/node.ts'
 import { nearest } from '../../text/near.ts'
 import { illegalArgument } from '../body/errors.ts'
 import type { ApiRequest } from '../body/request.ts'
+import type { SearchContexts } from '../results/search-contexts.ts'
 
 export interface Answer {
   status?: number
@@ -12,7 +13,7 @@ export interface Answer {
   /** The handler has applied `filter_path`. */
   isFiltered?: boolean
 }
-type Handler = (node: SearchNode, request: ApiRequest) => Answer | Promise<Answer>
+type Handler = (node: SearchNode, request: ApiRequest, contexts: SearchContexts) => Answer | Promise<Answer>
 
 export interface Route {
   readonly methods: readonly string[]

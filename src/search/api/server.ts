@@ -4,6 +4,7 @@ import { writeJson } from '../../text/json.ts'
 import type { HttpCall, HttpReply } from '../../host/http.ts'
 import { diskRefusal } from '../indices/disk-space.ts'
 import type { SearchNode } from '../indices/node.ts'
+import { SearchContexts } from '../results/search-contexts.ts'
 import { SearchError } from '../body/errors.ts'
 import { filterPath } from './filter-path.ts'
 import { prettyJson } from '../body/json-text.ts'
@@ -18,10 +19,12 @@ const plainType = 'application/json; charset=UTF-8'
 
 export class SearchApi {
   readonly #node: SearchNode
+  readonly #contexts: SearchContexts
   readonly #router = new Router(routes)
 
   constructor(node: SearchNode) {
     this.#node = node
+    this.#contexts = new SearchContexts(node)
   }
 
   async answer(call: HttpCall): Promise<HttpReply> {
@@ -69,7 +72,7 @@ export class SearchApi {
   /** Everything that a response acknowledges is on disk. */
   async #handle({ handler, changes }: Route, request: ApiRequest): Promise<Answer> {
     const { commits } = this.#node.indices
-    const handle = async (): Promise<Answer> => handler(this.#node, request)
+    const handle = async (): Promise<Answer> => handler(this.#node, request, this.#contexts)
     if (changes === 'nothing') return handle()
     if (changes === 'definitions') return commits.change(handle)
     await commits.admit(request.body.length)

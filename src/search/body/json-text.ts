@@ -2,6 +2,8 @@
 import { plainFloats, readJson, stringEnd } from '../../text/json.ts'
 import { Float } from '../../text/numbers.ts'
 
+export type Json = Record<string, unknown>
+
 /** For requests and values that are computed with: large integers are bigints, and all floats are plain numbers. */
 export const parseJson = (text: string): unknown => readJson(text, { anyDepth: true, unusual: plainFloats })
 /** For documents that are written again: `5.0` stays a float. */

@@ -2,18 +2,11 @@
 import { asciiWords } from '../analysis/ascii-words.ts'
 import { wordLengthMax, type StandardTokenizer } from '../analysis/standard-tokenizer.ts'
 import type { Token } from '../analysis/token.ts'
-import type { Field } from '../mapping/field.ts'
+import type { Field, FieldValue, Pair } from '../mapping/field.ts'
 import { FloatList, IntList, VarintList } from './int-list.ts'
 import { lengthCode, type NumbersPart, type Part, type TermsPart, type TextPart } from './parts.ts'
 import type { SourceBytes } from '../body/source-bytes.ts'
 import { hashFactor, hashOf, hashStart, TermTable } from './term-table.ts'
-
-/** A number, and the rest that a double cannot represent or the second number of a pair. */
-interface Pair {
-  readonly high: number
-  readonly low: number
-}
-export type FieldValue = string | number | Pair
 
 export interface FieldWriter {
   /** Bytes are an ASCII text for a field with terms, or for a text field with the standard analyzer. Other text is tokens. */

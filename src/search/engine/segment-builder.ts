@@ -8,7 +8,8 @@ import { NumbersWriter, TermsWriter, TextWriter, type FieldWriter } from './fiel
 import { FloatList, IntList } from './int-list.ts'
 import type { Part } from './parts.ts'
 import { Segment } from './segment.ts'
-import { noSource, SourceList, textOfBytes, type SourceBytes } from '../body/source-bytes.ts'
+import { noSource, textOfBytes, type SourceBytes } from '../body/source-bytes.ts'
+import { SourceList } from './source-list.ts'
 import { TermTable } from './term-table.ts'
 
 export interface NewDocument {

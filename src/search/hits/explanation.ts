@@ -1,8 +1,8 @@
 /** `explain`: describes the score of a hit by the parts that the clauses of a `bool` query add. */
 import { writeJson } from '../../text/json.ts'
-import { double } from '../body/json-text.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { hasBit } from '../engine/bits.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import type { QueryContext } from '../query/context.ts'
 import { scoreAt } from '../query/matches.ts'
 import type { SearchRequest } from './search-request.ts'
 import type { Hit } from './top-hits.ts'

@@ -1,9 +1,8 @@
 /** A hit in the form of the response. */
 import { versionAt } from '../engine/segment.ts'
-import { double, parseJson, type Double } from '../body/json-text.ts'
+import { double, parseJson, type Double, type Json } from '../body/json-text.ts'
 import { hasBit } from '../engine/bits.ts'
 import type { SearchNode } from '../indices/node.ts'
-import type { Json } from '../query/context.ts'
 import { explanation } from './explanation.ts'
 import { highlightsOf } from './highlight.ts'
 import { innerHitsOf } from './nested-hits.ts'

@@ -1,8 +1,7 @@
 /** The matching objects of a nested field, as hits within a hit. */
 import { versionAt } from '../engine/segment.ts'
-import { double, parseJson, parseKept } from '../body/json-text.ts'
+import { double, parseJson, parseKept, type Json } from '../body/json-text.ts'
 import { and, hasBit, membersOf, newBits, setBit } from '../engine/bits.ts'
-import type { Json } from '../query/context.ts'
 import { documentsOf } from '../query/nested-query.ts'
 import { scoreAt, type Query } from '../query/matches.ts'
 import { valuesAt } from '../query/term-queries.ts'

@@ -2,7 +2,7 @@
 import { contentError, illegalArgument, invalidRequest, parsingError } from '../body/errors.ts'
 import { placeOfKey } from '../body/json-position.ts'
 import type { ApiRequest } from '../body/request.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 import { fieldRequests, type FieldRequest } from './shown-fields.ts'
 import { sortOrders, sortText, type SortOrder } from './sort.ts'
 import { requestedSource, sourceFilterOf, wholeSource, type SourceFilter } from './source-filter.ts'

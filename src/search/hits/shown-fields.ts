@@ -4,11 +4,11 @@ import { byName, isPattern, wildcard } from '../body/names.ts'
 import type { Field } from '../mapping/field.ts'
 import { fieldValue } from '../mapping/values.ts'
 import { placeOf } from '../mapping/geo-point.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import type { QueryContext } from '../query/context.ts'
 import { valuesAt } from '../query/term-queries.ts'
 import { columnField, columnValues, formatterOf, isFraction, seqNoField } from './field-values.ts'
 import type { Segment } from '../engine/segment.ts'
-import { Double } from '../body/json-text.ts'
+import { Double, type Json } from '../body/json-text.ts'
 
 export interface FieldRequest {
   readonly pattern: string

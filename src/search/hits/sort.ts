@@ -8,11 +8,11 @@ import { Field } from '../mapping/field.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
 import { numberValue } from '../mapping/values.ts'
 import { parseDateMath } from '../dates/date-math.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import type { QueryContext } from '../query/context.ts'
 import { documentsOf } from '../query/nested-query.ts'
 import { and, hasBit } from '../engine/bits.ts'
 import { scoreAt, type Matches } from '../query/matches.ts'
-import { double } from '../body/json-text.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { columnField, exactNumber, formatterOf, isFraction } from './field-values.ts'
 
 /** `null` if the document has no value. */

@@ -2,10 +2,9 @@
 import { Float } from '../../text/numbers.ts'
 import { JsonText } from '../../text/json.ts'
 import { parsingError } from '../body/errors.ts'
-import { parseKept } from '../body/json-text.ts'
+import { parseKept, type Json } from '../body/json-text.ts'
 import type { ApiRequest } from '../body/request.ts'
 import { byName, listOf, wildcard } from '../body/names.ts'
-import type { Json } from '../query/context.ts'
 import type { Index } from '../indices/searchable-index.ts'
 
 export interface SourceFilter {

@@ -5,7 +5,6 @@ import { Indices } from './indices.ts'
 import type { Index } from './searchable-index.ts'
 import { ClusterMetadata } from './cluster-metadata.ts'
 import { DataStreams } from './data-streams.ts'
-import { SearchContexts } from '../results/search-contexts.ts'
 import { Templates } from './templates/templates.ts'
 
 /** The release whose responses this server imitates. Clients and shippers choose their requests by it. */
@@ -37,7 +36,6 @@ export class SearchNode {
   clusterUuid: string
   readonly startedMs: number
   readonly indices: Indices
-  readonly contexts: SearchContexts
   /** Ingest pipelines by name. */
   readonly pipelines = new Map<string, Readonly<Record<string, unknown>>>()
   /** The results of the last requests with `wait_for_completion=false`, by the id of their task. */
@@ -64,7 +62,6 @@ export class SearchNode {
     this.clusterUuid = this.newUuid()
     this.startedMs = parts.clock.now()
     this.indices = new Indices(this)
-    this.contexts = new SearchContexts(this)
     this.dataStreams = new DataStreams(this)
     this.metadata = new ClusterMetadata(this)
     this.indices.templateFor = (name) => this.templates.definitionFor(name)

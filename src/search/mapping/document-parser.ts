@@ -1,22 +1,19 @@
 /** Parses a JSON document into the values of its fields for a segment. Unknown fields are added to the mapping. */
 import { Float } from '../../text/numbers.ts'
 import { hasUnusualNumbers, readJson } from '../../text/json.ts'
-import { parseJson } from '../body/json-text.ts'
+import { parseJson, type Json } from '../body/json-text.ts'
 import { illegalArgument, SearchError } from '../body/errors.ts'
 import type { DateFormats } from '../dates/date-format.ts'
-import type { FieldValue } from '../engine/field-writers.ts'
 import { textOfBytes, type SourceBytes } from '../body/source-bytes.ts'
 import { dynamicField } from './dynamic-mapping.ts'
 import { DocumentScanner, Members, type ValueParser } from './document-scanner.ts'
 import { fieldTypes } from './field-types.ts'
-import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
+import { Field, ObjectField, type Dynamic, type Mapper, type FieldValue } from './field.ts'
 import { javaText, type Mapping } from './mapping.ts'
 import { newDocument, type ParsedDocument } from './parsed-document.ts'
 import { fieldValue } from './values.ts'
 import { byName } from '../body/names.ts'
 import { TokenCount, type Token } from '../analysis/token.ts'
-
-type Json = Record<string, unknown>
 
 const metadataFields = new Set([
   '_id',

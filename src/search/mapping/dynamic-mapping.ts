@@ -1,9 +1,8 @@
 /** Chooses the mapping of a field that is new in a document. */
+import type { Json } from '../body/json-text.ts'
 import type { DateFormats } from '../dates/date-format.ts'
 import { wildcard } from '../body/names.ts'
 import type { Mapping } from './mapping.ts'
-
-type Json = Record<string, unknown>
 
 function jsonTypeOf(value: unknown): string {
   if (typeof value === 'string') return 'string'

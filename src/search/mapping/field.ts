@@ -87,3 +87,10 @@ export class ObjectField {
   }
 }
 export type Mapper = Field | ObjectField
+
+/** A number, and the rest that a double cannot represent or the second number of a pair. */
+export interface Pair {
+  readonly high: number
+  readonly low: number
+}
+export type FieldValue = string | number | Pair

@@ -1,4 +1,5 @@
 /** The mapping of one index: its fields, their changes by requests, and their form in responses. */
+import type { Json } from '../body/json-text.ts'
 import { writeJson } from '../../text/json.ts'
 import type { Analyzer, Analyzers } from '../analysis/analyzers.ts'
 import { illegalArgument, SearchError } from '../body/errors.ts'
@@ -7,8 +8,6 @@ import { isPattern, wildcard } from '../body/names.ts'
 import { fieldTypes, isDate } from './field-types.ts'
 import { Field, ObjectField, type Dynamic, type Mapper } from './field.ts'
 import { usePattern, watched } from '../analysis/user-pattern.ts'
-
-type Json = Record<string, unknown>
 
 interface MappingLimits {
   totalFields: number

@@ -1,8 +1,7 @@
 /** The values of a document for a segment. */
 import type { Token } from '../analysis/token.ts'
-import type { FieldValue } from '../engine/field-writers.ts'
 import type { SourceBytes } from '../body/source-bytes.ts'
-import type { Field } from './field.ts'
+import type { Field, FieldValue } from './field.ts'
 
 export interface ParsedDocument {
   readonly fields: Field[]

@@ -1,7 +1,6 @@
 /** Converts JSON values to the form in segments. Invalid values have the errors of their field type. */
 import { illegalArgument, SearchError } from '../body/errors.ts'
-import type { FieldValue } from '../engine/field-writers.ts'
-import type { Field } from './field.ts'
+import type { Field, FieldValue } from './field.ts'
 import { addressTerm, blockBounds } from './ip-address.ts'
 import { placeOf } from './geo-point.ts'
 

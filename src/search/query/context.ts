@@ -1,4 +1,5 @@
 /** The information that the compilation of a query needs: the index, its fields, and the segments to search. */
+import type { Json } from '../body/json-text.ts'
 import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
 import type { Bits } from '../engine/bits.ts'
 import type { Searcher, SegmentView } from '../engine/searcher.ts'
@@ -9,8 +10,6 @@ import type { Index } from '../indices/searchable-index.ts'
 import type { Matches, Query } from './matches.ts'
 import { statisticsOf, type FieldStatistics } from './scoring.ts'
 import { ClauseCount } from '../body/clause-count.ts'
-
-export type Json = Record<string, unknown>
 
 /** A query inside twenty others: deeper ones are refused, as `indices.query.bool.max_nested_depth` does. */
 const depthMax = 21

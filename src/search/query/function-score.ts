@@ -4,7 +4,8 @@ import { fullBits, hasBit, membersOf, newBits, setBit } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import { parseDateMath } from '../dates/date-math.ts'
 import { distance, metresOf, placeOf } from '../mapping/geo-point.ts'
-import { boostOf, type Json, type QueryContext } from './context.ts'
+import type { Json } from '../body/json-text.ts'
+import { boostOf, type QueryContext } from './context.ts'
 import { boosted, constant, scoreAt, type Query } from './matches.ts'
 
 /** The factor for a document. */

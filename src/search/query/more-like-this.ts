@@ -1,7 +1,8 @@
 /** `more_like_this`: finds documents that contain the significant words of a text. */
 import { ordinalOf } from '../engine/terms.ts'
 import { boolOf } from './compound.ts'
-import { boostOf, type Json, type QueryContext } from './context.ts'
+import type { Json } from '../body/json-text.ts'
+import { boostOf, type QueryContext } from './context.ts'
 import { minimumOf } from './minimum-should-match.ts'
 import { matchNone, type Query } from './matches.ts'
 import { idf } from './scoring.ts'

@@ -4,7 +4,8 @@ import { and, hasBit, membersOf, newBits, setBit, type Bits } from '../engine/bi
 import type { Segment } from '../engine/segment.ts'
 import type { SegmentView } from '../engine/searcher.ts'
 import { ordinalOf } from '../engine/terms.ts'
-import { boostOf, checkOptions, type Json, type QueryContext } from './context.ts'
+import type { Json } from '../body/json-text.ts'
+import { boostOf, checkOptions, type QueryContext } from './context.ts'
 import { boosted, matchNone, scoreAt, type Query } from './matches.ts'
 import { withOrdinal } from './column-bits.ts'
 

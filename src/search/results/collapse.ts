@@ -1,7 +1,7 @@
 /** `collapse`: returns only the best hit for each value of a field. */
 import { writeJson } from '../../text/json.ts'
 import { illegalArgument } from '../body/errors.ts'
-import type { Json } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
 import { columnField, columnValues, formatterOf } from '../hits/field-values.ts'
 import type { Hit } from '../hits/top-hits.ts'
 

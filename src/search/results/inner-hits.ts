@@ -1,8 +1,7 @@
 /** Hits within a hit of `collapse`: the documents with the same value of the field. */
-import { double } from '../body/json-text.ts'
+import { double, type Json } from '../body/json-text.ts'
 import { newBits, setBit } from '../engine/bits.ts'
 import type { SearchNode } from '../indices/node.ts'
-import type { Json } from '../query/context.ts'
 import { collapsed, type Collapsed } from './collapse.ts'
 import { hitBody } from '../hits/hit-body.ts'
 import { columnFields } from '../hits/shown-fields.ts'

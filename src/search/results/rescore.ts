@@ -1,7 +1,8 @@
 /** `rescore`: applies a second, more expensive query to the first hits. */
 import { illegalArgument, parsingError } from '../body/errors.ts'
 import { hasBit } from '../engine/bits.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import type { Json } from '../body/json-text.ts'
+import type { QueryContext } from '../query/context.ts'
 import { scoreAt, type Query } from '../query/matches.ts'
 import type { SearchRequest } from '../hits/search-request.ts'
 import type { Hit } from '../hits/top-hits.ts'

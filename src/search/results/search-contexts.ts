@@ -1,7 +1,7 @@
 /** Searches that stay open between requests: scrolls and points in time. They keep the state of the index at their beginning. */
-import type { Clock } from '../../host/host.ts'
 import { illegalArgument, SearchError } from '../body/errors.ts'
 import type { SearchRequest } from '../hits/search-request.ts'
+import type { SearchNode } from '../indices/node.ts'
 import { durationMs } from '../query/function-score.ts'
 import type { Target } from './targets.ts'
 import type { Cursor } from '../hits/top-hits.ts'
@@ -22,19 +22,12 @@ interface OpenSearch {
   readonly createdMs: number
 }
 
-/** The server that the searches belong to. */
-interface Server {
-  readonly clock: Clock
-  newUuid(): string
-  clusterSetting(name: string): string | undefined
-}
-
 export class SearchContexts {
-  readonly #server: Server
+  readonly #node: SearchNode
   readonly #open = new Map<string, OpenSearch>()
 
-  constructor(server: Server) {
-    this.#server = server
+  constructor(node: SearchNode) {
+    this.#node = node
   }
   get all(): Iterable<OpenSearch> {
     this.#dropExpired()
@@ -43,16 +36,16 @@ export class SearchContexts {
 
   open(kind: 'scroll' | 'pit', keepAlive: string, targets: readonly Target[], request?: SearchRequest): OpenSearch {
     this.#dropExpired()
-    const max = Number(this.#server.clusterSetting('search.max_open_scroll_context') ?? openMax)
+    const max = Number(this.#node.clusterSetting('search.max_open_scroll_context') ?? openMax)
     if (this.#open.size >= max)
       throw new SearchError(
         429,
         'exception',
         `Trying to create too many scroll contexts. Must be less than or equal to: [${max}]. This limit can be set by changing the [search.max_open_scroll_context] setting.`,
       )
-    const now = this.#server.clock.now()
+    const now = this.#node.clock.now()
     const keepAliveMs = this.#keepAlive(keepAlive)
-    const id = Buffer.from(`${kind}:${this.#server.newUuid()}${this.#server.newUuid()}`).toString('base64url')
+    const id = Buffer.from(`${kind}:${this.#node.newUuid()}${this.#node.newUuid()}`).toString('base64url')
     const opened: OpenSearch = { id, targets, request, keepAliveMs, expiresMs: now + keepAliveMs, createdMs: now }
     this.#open.set(id, opened)
     return withFilesKept(opened)
@@ -66,7 +59,7 @@ export class SearchContexts {
       throw new SearchError(404, 'search_context_missing_exception', reason)
     }
     if (keepAlive !== undefined) found.keepAliveMs = this.#keepAlive(keepAlive)
-    found.expiresMs = this.#server.clock.now() + found.keepAliveMs
+    found.expiresMs = this.#node.clock.now() + found.keepAliveMs
     return withFilesKept(found)
   }
   close(id: string): boolean {
@@ -80,7 +73,7 @@ export class SearchContexts {
 
   #keepAlive(text: string): number {
     const ms = durationMs(text)
-    const limit = this.#server.clusterSetting('search.max_keep_alive')
+    const limit = this.#node.clusterSetting('search.max_keep_alive')
     const max = limit === undefined ? keepAliveMsMax : durationMs(limit)
     if (ms > max)
       throw illegalArgument(
@@ -89,7 +82,7 @@ export class SearchContexts {
     return ms
   }
   #dropExpired(): void {
-    const now = this.#server.clock.now()
+    const now = this.#node.clock.now()
     for (const [id, { expiresMs }] of this.#open) if (expiresMs < now) this.#open.delete(id)
   }
 }

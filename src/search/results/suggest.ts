@@ -1,9 +1,9 @@
 /** `suggest`: corrections of words (`term`) and texts (`phrase`), and completions (`completion`). */
 import { JsonText } from '../../text/json.ts'
 import { parsingError } from '../body/errors.ts'
-import { Double, double } from '../body/json-text.ts'
+import { Double, double, type Json } from '../body/json-text.ts'
 import { prefixRange } from '../engine/terms.ts'
-import type { Json, QueryContext } from '../query/context.ts'
+import type { QueryContext } from '../query/context.ts'
 import { editDistance } from '../query/lucene-regexp.ts'
 import { byName } from '../body/names.ts'
 

@@ -1,7 +1,7 @@
 /** The member `items` of a response to `_bulk`. Successful writes differ only in a few values, so their text is prepared once. */
 import { JsonText, writeJson } from '../../../text/json.ts'
 import type { Written } from '../../engine/documents.ts'
-import type { Json } from '../../query/context.ts'
+import type { Json } from '../../body/json-text.ts'
 import type { Index } from '../../indices/searchable-index.ts'
 import { filterPath } from '../filter-path.ts'
 import type { Answer } from '../router.ts'

@@ -1,11 +1,10 @@
 /** `_bulk`: many writes in one request, each with its own result. */
-import { parseKept } from '../../body/json-text.ts'
+import { parseKept, type Json } from '../../body/json-text.ts'
 import type { Stored } from '../../indices/commits.ts'
 import { diskRefusal } from '../../indices/disk-space.ts'
 import { IntList } from '../../engine/int-list.ts'
 import { noSource, textOfBytes, type SourceBytes } from '../../body/source-bytes.ts'
 import type { SearchNode } from '../../indices/node.ts'
-import type { Json } from '../../query/context.ts'
 import { sourceFilterOf, requestedSource, shownSource } from '../../hits/source-filter.ts'
 import type { Index } from '../../indices/searchable-index.ts'
 import { updateDocument } from '../../indices/updates.ts'

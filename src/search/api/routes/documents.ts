@@ -1,10 +1,9 @@
 /** Single documents: index, create, get, delete, update, and several at once. */
-import { parseJson, parseKept } from '../../body/json-text.ts'
+import { parseJson, parseKept, type Json } from '../../body/json-text.ts'
 import type { StoredDocument, Written } from '../../engine/documents.ts'
 import { wholeBytes } from '../../body/source-bytes.ts'
 import type { SearchNode } from '../../indices/node.ts'
 import { queryContext } from '../../query/compile.ts'
-import type { Json } from '../../query/context.ts'
 import { storedFields } from '../../hits/shown-fields.ts'
 import { requestedSource, shownSource, sourceFilterOf, sourceFor, wholeSource, type SourceFilter } from '../../hits/source-filter.ts'
 import type { Index } from '../../indices/searchable-index.ts'
@@ -240,9 +239,9 @@ function mget(node: SearchNode, request: ApiRequest): Answer {
 }
 
 export const documentRoutes: readonly Route[] = [
-  ...route('PUT POST', '/{index}/_doc/{id}', writeParams, put, 'documents'),
+  ...route('PUT POST', '/{index}/_doc/{id}', writeParams, (node, request) => put(node, request), 'documents'),
   ...route('PUT POST', '/{index}/_create/{id}', writeParams, (node, request) => put(node, request, true), 'documents'),
-  ...route('POST', '/{index}/_doc', writeParams, put, 'documents'),
+  ...route('POST', '/{index}/_doc', writeParams, (node, request) => put(node, request), 'documents'),
   ...route('GET', '/{index}/_doc/{id}', readParams, get),
   ...route('GET', '/{index}/_source/{id}', readParams, getSource),
   ...route('DELETE', '/{index}/_doc/{id}', writeParams, remove, 'documents'),

@@ -4,11 +4,12 @@ import type { SearchNode } from '../../indices/node.ts'
 import { expansionOf } from '../../indices/indices.ts'
 import { listOf } from '../../body/names.ts'
 import { compileQuery, queryContext } from '../../query/compile.ts'
-import type { Json } from '../../query/context.ts'
+import type { Json } from '../../body/json-text.ts'
 import { hasBit } from '../../engine/bits.ts'
 import { explained } from '../../hits/explanation.ts'
 import { searchRequest, trackTotalDefault, type SearchRequest } from '../../hits/search-request.ts'
 import { isOfRequest, runSearch, type SearchOptions } from '../../results/search.ts'
+import type { SearchContexts } from '../../results/search-contexts.ts'
 import { targetsOf, type Target } from '../../results/targets.ts'
 import { requestedSource, shownSource } from '../../hits/source-filter.ts'
 import { checkBlock } from '../../indices/writes.ts'
@@ -67,7 +68,7 @@ function withExactTotal(requested: SearchRequest): SearchRequest {
   )
 }
 
-function search(node: SearchNode, request: ApiRequest): Answer {
+function search(node: SearchNode, request: ApiRequest, contexts: SearchContexts): Answer {
   checkType(request)
   const text = request.bodyText()
   const parsed = searchRequest(request.json() ?? {}, text, request)
@@ -76,14 +77,20 @@ function search(node: SearchNode, request: ApiRequest): Answer {
   const options = optionsOf(request)
   const exact = options.totalAsInt ? withExactTotal(requested) : requested
   const scroll = request.text('scroll')
-  if (scroll !== undefined) return openScroll(node, request, { ...exact, trackTotal: Infinity }, options, scroll)
-  if (requested.pit) return { body: atPointInTime(node, request, exact, options) }
+  if (scroll !== undefined) return openScroll(node, request, contexts, { ...exact, trackTotal: Infinity }, options, scroll)
+  if (requested.pit) return { body: atPointInTime(node, request, contexts, exact, options) }
   return { body: runSearch(node, targetsFor(node, request), requested, options).body }
 }
-function atPointInTime(node: SearchNode, request: ApiRequest, requested: SearchRequest, options: SearchOptions): Json {
+function atPointInTime(
+  node: SearchNode,
+  request: ApiRequest,
+  contexts: SearchContexts,
+  requested: SearchRequest,
+  options: SearchOptions,
+): Json {
   if (request.text('index') !== undefined) throw invalidRequest('[index] cannot be used with point in time')
   const pit = requested.pit!
-  const { targets, id } = node.contexts.get(pit.id, pit.keepAlive ?? (pit as { keep_alive?: string }).keep_alive)
+  const { targets, id } = contexts.get(pit.id, pit.keepAlive ?? (pit as { keep_alive?: string }).keep_alive)
   const after = requested.searchAfter
   const hasTie = after !== undefined && after.length === requested.sort.length + 1
   const { body } = runSearch(node, targets, hasTie ? { ...requested, searchAfter: after.slice(0, -1) } : requested, {
@@ -94,31 +101,38 @@ function atPointInTime(node: SearchNode, request: ApiRequest, requested: SearchR
   return { pit_id: id, ...body }
 }
 
-function openScroll(node: SearchNode, request: ApiRequest, requested: SearchRequest, options: SearchOptions, keepAlive: string): Answer {
+function openScroll(
+  node: SearchNode,
+  request: ApiRequest,
+  contexts: SearchContexts,
+  requested: SearchRequest,
+  options: SearchOptions,
+  keepAlive: string,
+): Answer {
   if (requested.from > 0) throw invalidRequest('using [from] is not allowed in a scroll context')
   if (requested.size === 0) throw invalidRequest('[size] cannot be [0] in a scroll context')
   if (request.text('request_cache') === 'true') throw invalidRequest('[request_cache] cannot be used in a scroll context')
   if (requested.rescore.length > 0) throw invalidRequest('using [rescore] is not allowed in a scroll context')
   if (requested.collapse) throw illegalArgument('cannot use `collapse` in a scroll context')
-  const opened = node.contexts.open('scroll', keepAlive, targetsFor(node, request), { ...requested, aggregations: undefined })
+  const opened = contexts.open('scroll', keepAlive, targetsFor(node, request), { ...requested, aggregations: undefined })
   try {
     const { body, cursor } = runSearch(node, opened.targets, requested, { ...options, isScroll: true })
     opened.cursor = cursor
     opened.isAtEnd = cursor === undefined
     return { body: { _scroll_id: opened.id, ...body } }
   } catch (error) {
-    node.contexts.close(opened.id)
+    contexts.close(opened.id)
     throw error
   }
 }
-function scroll(node: SearchNode, request: ApiRequest): Answer {
+function scroll(node: SearchNode, request: ApiRequest, contexts: SearchContexts): Answer {
   const body = request.json() ?? {}
   for (const key of Object.keys(body))
     if (key !== 'scroll_id' && key !== 'scroll')
       throw illegalArgument(`Unknown parameter [${key}] in request body or parameter is of the wrong type[VALUE_STRING] `)
   const id = String(body.scroll_id ?? request.text('scroll_id') ?? '')
   if (id === '') throw invalidRequest('scrollId is missing')
-  const opened = node.contexts.get(id, body.scroll === undefined ? request.text('scroll') : String(body.scroll))
+  const opened = contexts.get(id, body.scroll === undefined ? request.text('scroll') : String(body.scroll))
   const requested = opened.request!
   const options = { ...optionsOf(request), isScroll: true }
   // An empty page ends the scroll, and so do all later pages.
@@ -131,34 +145,34 @@ function scroll(node: SearchNode, request: ApiRequest): Answer {
   }
   return { body: { _scroll_id: id, ...found.body } }
 }
-function clearScroll(node: SearchNode, request: ApiRequest): Answer {
+function clearScroll(_node: SearchNode, request: ApiRequest, contexts: SearchContexts): Answer {
   const body = request.json() ?? {}
   const ids = body.scroll_id === undefined ? request.list('scroll_id') : listOf(body.scroll_id)
   if (ids.length === 0) throw invalidRequest('no scroll ids specified')
-  if (ids.includes('_all')) return { body: { succeeded: true, num_freed: node.contexts.closeAll() } }
-  const freed = ids.filter((id) => node.contexts.close(id)).length
+  if (ids.includes('_all')) return { body: { succeeded: true, num_freed: contexts.closeAll() } }
+  const freed = ids.filter((id) => contexts.close(id)).length
   return { status: freed > 0 ? 200 : 404, body: { succeeded: true, num_freed: freed } }
 }
 
-function openPit(node: SearchNode, request: ApiRequest): Answer {
+function openPit(node: SearchNode, request: ApiRequest, contexts: SearchContexts): Answer {
   const keepAlive = request.text('keep_alive')
   if (keepAlive === undefined) throw invalidRequest('[keep_alive] is not specified')
-  const { id, createdMs } = node.contexts.open('pit', keepAlive, targetsFor(node, request))
+  const { id, createdMs } = contexts.open('pit', keepAlive, targetsFor(node, request))
   const isOpenSearch = request.path.includes('/_search/point_in_time')
   return {
     body: isOpenSearch ? { pit_id: id, _shards: { ...searchedShards([]), total: 1, successful: 1 }, creation_time: createdMs } : { id },
   }
 }
-function closePit(node: SearchNode, request: ApiRequest): Answer {
+function closePit(_node: SearchNode, request: ApiRequest, contexts: SearchContexts): Answer {
   const body = request.json() ?? {}
   if (request.path.endsWith('/_all')) {
-    const pits = [...node.contexts.all].filter(({ request: scrolled }) => scrolled === undefined)
-    return { body: { pits: pits.map(({ id }) => ({ successful: node.contexts.close(id), pit_id: id })) } }
+    const pits = [...contexts.all].filter(({ request: scrolled }) => scrolled === undefined)
+    return { body: { pits: pits.map(({ id }) => ({ successful: contexts.close(id), pit_id: id })) } }
   }
   const ids = listOf(body.id ?? body.pit_id)
   if (ids.length === 0) throw invalidRequest('no pit ids specified')
-  if (body.pit_id !== undefined) return { body: { pits: ids.map((id) => ({ successful: node.contexts.close(id), pit_id: id })) } }
-  const freed = ids.filter((id) => node.contexts.close(id)).length
+  if (body.pit_id !== undefined) return { body: { pits: ids.map((id) => ({ successful: contexts.close(id), pit_id: id })) } }
+  const freed = ids.filter((id) => contexts.close(id)).length
   return { status: freed > 0 ? 200 : 404, body: { succeeded: freed > 0, num_freed: freed } }
 }
 
@@ -180,7 +194,7 @@ function count(node: SearchNode, request: ApiRequest): Answer {
   }
 }
 
-function msearch(node: SearchNode, request: ApiRequest): Answer {
+function msearch(node: SearchNode, request: ApiRequest, contexts: SearchContexts): Answer {
   const started = node.clock.monotonic()
   const text = request.bodyText()
   if (text === '') throw new SearchError(400, 'parse_exception', 'request body is required')
@@ -213,19 +227,19 @@ function msearch(node: SearchNode, request: ApiRequest): Answer {
     const index = header.index ?? header.indices
     if (index !== undefined) params.set('index', listOf(index).join(','))
     const own = { method: 'POST', target: request.target, path: request.path, params, body: Buffer.from(lines[at + 1]) }
-    responses.push(one(node, request, own))
+    responses.push(one(node, request, contexts, own))
   }
   if (responses.length === 0) throw invalidRequest('no requests added')
   return { body: { took: Math.round(node.clock.monotonic() - started), responses } }
 }
-function one(node: SearchNode, outer: ApiRequest, parts: ConstructorParameters<typeof ApiRequest>[0]): unknown {
+function one(node: SearchNode, outer: ApiRequest, contexts: SearchContexts, parts: ConstructorParameters<typeof ApiRequest>[0]): unknown {
   const request = new (outer.constructor as typeof ApiRequest)(parts)
   const options = optionsOf(outer)
   let requested = searchRequest(request.json() ?? {}, request.bodyText())
   requested = { ...requested, allowsPartial: request.flag('allow_partial_search_results', true) }
   if (options.totalAsInt) requested = withExactTotal(requested)
   try {
-    if (requested.pit) return { ...atPointInTime(node, request, requested, options), status: 200 }
+    if (requested.pit) return { ...atPointInTime(node, request, contexts, requested, options), status: 200 }
     return { ...runSearch(node, targetsFor(node, request), requested, options).body, status: 200 }
   } catch (error) {
     // A request that cannot be read is refused as a whole.

@@ -1,7 +1,7 @@
 /** `_stats`: the size of indices, and the number of requests since the start. */
 import { expansionOf } from '../../indices/indices.ts'
 import type { SearchNode } from '../../indices/node.ts'
-import type { Json } from '../../query/context.ts'
+import type { Json } from '../../body/json-text.ts'
 import type { Index } from '../../indices/searchable-index.ts'
 import { illegalArgument } from '../../body/errors.ts'
 import type { ApiRequest } from '../../body/request.ts'

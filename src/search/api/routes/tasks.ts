@@ -1,6 +1,6 @@
 /** `_tasks`. A request with `wait_for_completion=false` does its work before it answers, so every task is complete. */
 import type { SearchNode } from '../../indices/node.ts'
-import type { Json } from '../../query/context.ts'
+import type { Json } from '../../body/json-text.ts'
 import { notFound } from '../../body/errors.ts'
 import { route, type Answer, type Route } from '../router.ts'
 

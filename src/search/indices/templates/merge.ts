@@ -1,7 +1,6 @@
 /** Merges the definitions of several templates and of the request that creates an index. Later ones override earlier ones. */
+import type { Json } from '../../body/json-text.ts'
 import { byName } from '../../body/names.ts'
-
-type Json = Record<string, unknown>
 
 export function mergeMappings(...all: readonly (Json | undefined)[]): Json {
   const merged: Json = {}
