@@ -30,4 +30,5 @@ export function described(response: HttpResponse): string {
   return `status ${response.status}${text === '' ? '' : `: ${text}`}`
 }
 /** Whether the status says nothing about the request itself: the server is busy, down or wants another login. */
-export const isPassing = (status: number): boolean => status >= 500 || status === 401 || status === 408 || status === 429
+export const isPassing = (status: number): boolean =>
+  (status >= 500 && status !== 501) || status === 401 || status === 408 || status === 429

@@ -40,10 +40,18 @@ export class Backlog {
     if (this.#failure) throw this.#failure.error
   }
   async #deliver(events: readonly ShippedEvent[], span: Span, taken: () => Promise<void>): Promise<void> {
-    if (events.length > 0) await Promise.all(this.#outputs.map((output) => output.write(events, span)))
+    if (events.length > 0) await Promise.all(this.#outputs.map((output) => output.write(this.#writable(output, events, span), span)))
     this.#counts.settle(events)
     await taken()
     for (const output of this.#outputs) output.settled?.(span)
+  }
+  #writable({ faultOf }: Output, events: readonly ShippedEvent[], span: Span): readonly ShippedEvent[] {
+    if (!faultOf) return events
+    return events.filter((event) => {
+      const fault = faultOf(event)
+      if (fault !== undefined) this.#counts.drop(event, span, fault)
+      return fault === undefined
+    })
   }
   /** `ship` stops waiting for the buffer, because an output that is down would never drain it. */
   stop(): void {

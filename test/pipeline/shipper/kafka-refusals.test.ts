@@ -1,6 +1,6 @@
 /** Whatever a topic refuses, only an event that no batch can carry is dropped, and the others keep their order. */
 import { spawnSync } from 'node:child_process'
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { recordsBetween } from '../../../src/pipeline/audit/records.ts'
@@ -109,6 +109,15 @@ test('lines continue in a topic that was created again with fewer partitions', a
   appendFileSync(log, `${numbered(50, 'new').join('\n')}\n`)
   await expect.poll(() => shipper.counts.sent).toBe(100)
   expect((await messagesIn('fewer')).sort()).toEqual(numbered(50, 'new').sort())
+})
+test('an event that lacks a field of the format is counted as dropped, and not written as an empty text', async () => {
+  const folder = temporaryFolder()
+  const format = "codec.format.string: '%{[user]}'"
+  const outputs = `output.file: {path: '${folder}', filename: out, ${format}}\n${outputOf(`topic: formatted, ${format}`)}`
+  const { shipper, ended } = await ship(['{"user":"a"}', '{"other":"b"}'], outputs, { input: "parsers: [{ndjson: {target: ''}}]" })
+  await ended
+  expect(readFileSync(join(folder, 'out'), 'utf8')).toBe('a\n')
+  expect(shipper.counts).toMatchObject({ received: 2, sent: 1, dropped: 1 })
 })
 test('filebeat --once ends with 1 if it has dropped a line', () => {
   const folder = temporaryFolder()

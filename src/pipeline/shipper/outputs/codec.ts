@@ -24,7 +24,15 @@ export function codecOf(settings: Section, encoder: EventEncoder): (event: Shipp
   }
 }
 
-/** The same into a buffer. Plain JSON needs no string of the whole event. */
+/** For `Output.faultOf`. */
+export function codecFaultOf(settings: Section): ((event: ShippedEvent) => string | undefined) | undefined {
+  const text = settings.text('codec.format.string')
+  const template = text === undefined ? undefined : formatString(text)
+  const fault = `it lacks a field for codec.format.string. Give the field a default: %{[field]:-}`
+  return template && ((event) => (template(event) === undefined ? fault : undefined))
+}
+
+/** The same as `codecOf`, into a buffer. Plain JSON needs no string of the whole event. */
 export function writableOf(settings: Section, encoder: EventEncoder): (event: ShippedEvent) => Writable | string {
   const isPlain = settings.get('codec') === undefined && !settings.boolean('pretty', false)
   return isPlain ? (event) => encoder.writable(event) : codecOf(settings, encoder)

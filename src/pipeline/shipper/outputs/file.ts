@@ -1,7 +1,7 @@
 import { Retries, troubleLog } from '../../../host/retries.ts'
 import { EventEncoder } from '../event.ts'
 import { formatString } from '../format-string.ts'
-import { codecOf } from './codec.ts'
+import { codecFaultOf, codecOf } from './codec.ts'
 import type { OutputFactory } from './output.ts'
 
 /** A name from an event's fields must not lead out of the folder, nor fail at every attempt. */
@@ -19,7 +19,8 @@ export const file: OutputFactory = (settings, { host, metadata, counts }) => {
   settings.accept('permissions', 'rotate_on_startup', 'queue')
   const append = async (path: string, bytes: Buffer): Promise<void> => {
     await disk.makeDirectory(folder)
-    if (((await disk.facts(path))?.size ?? 0) >= sizeMax)
+    const facts = await disk.facts(path)
+    if ((facts?.size ?? 0) >= sizeMax)
       for (let number = filesMax - 1; number > 0; number--) {
         const from = number === 1 ? path : `${path}.${number - 1}`
         if (await disk.facts(from)) await disk.rename(from, `${path}.${number}`)
@@ -28,7 +29,8 @@ export const file: OutputFactory = (settings, { host, metadata, counts }) => {
     const size = await file.size()
     try {
       await file.write([bytes], size)
-      // The position in the log file is saved next.
+      // The position in the log file is saved next. A device such as /dev/null cannot be flushed.
+      if (facts?.kind === 'other') return
       await file.sync()
       if (size === 0) await disk.syncDirectory(folder)
     } catch (error) {
@@ -43,6 +45,7 @@ export const file: OutputFactory = (settings, { host, metadata, counts }) => {
   /** One write at a time, because each begins at the end of the previous one. */
   let writing = Promise.resolve()
   return {
+    faultOf: codecFaultOf(settings),
     write(events, span) {
       const texts = new Map<string, string[]>()
       for (const event of events) {

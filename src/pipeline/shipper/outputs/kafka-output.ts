@@ -31,6 +31,7 @@ export interface KafkaOutputOptions extends PackerOptions {
   readonly level: number | undefined
   readonly brokerTimeoutMs: number
   readonly backoff: Backoff
+  readonly faultOf: Output['faultOf']
 }
 interface Topic {
   readonly name: string
@@ -54,6 +55,7 @@ const tooLarge: readonly KafkaError[] = [errors.messageTooLarge, errors.recordLi
 
 export class KafkaOutput implements Output {
   unfinished: readonly Span[] = []
+  readonly faultOf: Output['faultOf']
   readonly #options: KafkaOutputOptions
   readonly #client: KafkaClient
   readonly #retries: Retries
@@ -69,6 +71,7 @@ export class KafkaOutput implements Output {
   constructor(options: KafkaOutputOptions, journalPath: string) {
     const { host, servers, clientId, security, backoff } = options
     const onTrouble = troubleLog(host, 'Kafka does not accept events; trying again', { servers }, patienceMs)
+    this.faultOf = options.faultOf
     this.#options = options
     this.#journalPath = journalPath
     this.#packer = new Packer(options)

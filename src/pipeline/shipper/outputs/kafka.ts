@@ -7,7 +7,7 @@ import { EventEncoder } from '../event.ts'
 import { formatString } from '../format-string.ts'
 import { backoffOf } from './backoff.ts'
 import { choice } from './choice.ts'
-import { writableOf } from './codec.ts'
+import { codecFaultOf, writableOf } from './codec.ts'
 import { KafkaOutput, type KafkaOutputOptions } from './kafka-output.ts'
 import { kafkaSecurityOf } from './kafka-security.ts'
 import type { OutputFactory } from './output.ts'
@@ -61,6 +61,7 @@ export const kafka: OutputFactory = (settings, { host, dataDir, metadata, counts
     level: level < 0 ? undefined : level,
     eventSizeMax: settings.size('max_message_bytes', 1_000_000),
     brokerTimeoutMs: settings.duration('broker_timeout', 10_000),
+    faultOf: codecFaultOf(settings),
     writable: writableOf(settings, new EventEncoder(metadata)),
   }
   settings.accept('version', 'worker', 'workers', 'bulk_max_size', 'bulk_flush_frequency', 'timeout', 'channel_buffer_size', 'keep_alive')

@@ -20,6 +20,8 @@ export interface Span {
 export interface Output {
   /** Reads the files that the output left in the data folder. `test config` does not call it. */
   open?(): Promise<void>
+  /** The reason why the output cannot write an event, if there is one. Such an event is dropped before `write`. */
+  readonly faultOf?: ((event: ShippedEvent) => string | undefined) | undefined
   /** Resolves when the output has stored the events, or has reported to `counts` those that it never can. */
   write(events: readonly ShippedEvent[], span: Span): Promise<void>
   /**
