@@ -10,6 +10,7 @@ export function tuneForBroker(): void {
   tuneForServer()
   // Decompressed batches are outside of the heap, and make V8 start incremental marking again and again. That about doubles the CPU for
   // lz4, zstd and gzip. This flag has a price: a full collection is one pause, and V8 then compiles the code for requests again.
+  // Marking only at the heap's limit (`--incremental-marking-hard-trigger=100`) costs nearly as much CPU.
   setFlagsFromString('--no-incremental-marking')
   // Few young objects survive in a broker. Waking other threads for them doubles the pause.
   setFlagsFromString('--no-parallel-scavenge')
