@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { AbortedBatches } from '../../src/kafka/log/aborted-batches.ts'
 import type { LogConfig } from '../../src/kafka/log/log-config.ts'
+import { LogState } from '../../src/kafka/log/log-state.ts'
 import { OffsetMap } from '../../src/kafka/log/offset-map.ts'
 import { PartitionLog } from '../../src/kafka/log/partition-log.ts'
 import { Segment } from '../../src/kafka/log/segment.ts'
@@ -28,7 +29,7 @@ const planted = (bug: string, run: () => Promise<void>): void => test(`planted: 
 
 planted('a tombstone is removed by the cleaning after the one that found it', async () => {
   const law = await withBug(
-    PartitionLog.prototype,
+    LogState.prototype,
     'config',
     (config) =>
       function (this: never) {

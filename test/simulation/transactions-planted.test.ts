@@ -2,8 +2,9 @@ import { expect, test } from 'vitest'
 import { TransactionMarkers } from '../../src/kafka/broker/transaction-markers.ts'
 import { TransactionVerifier } from '../../src/kafka/broker/transaction-verifier.ts'
 import { CommittedOffsets } from '../../src/kafka/groups/committed-offsets.ts'
-import { PartitionLog } from '../../src/kafka/log/partition-log.ts'
+import { LogState } from '../../src/kafka/log/log-state.ts'
 import { ProducerState } from '../../src/kafka/log/producer-state.ts'
+import { ReadableLog } from '../../src/kafka/log/readable-log.ts'
 import type { Marker } from '../../src/kafka/transactions/marker-channel.ts'
 import { Transaction } from '../../src/kafka/transactions/transaction.ts'
 import { TransactionCoordinator } from '../../src/kafka/transactions/transaction-coordinator.ts'
@@ -20,10 +21,10 @@ const planted = (bug: string, run: () => Promise<void>): void => test(`planted: 
 
 planted('the last stable offset is the high watermark', async () => {
   const law = await withBug(
-    PartitionLog.prototype,
+    LogState.prototype,
     'lastStableOffset',
     () =>
-      function (this: PartitionLog) {
+      function (this: LogState) {
         return this.highWatermark
       } as never,
     find(),
@@ -31,7 +32,7 @@ planted('the last stable offset is the high watermark', async () => {
   expect(law).toBe('read_committed returns only committed records')
 })
 planted('responses do not list aborted transactions', async () => {
-  const law = await withBug(PartitionLog.prototype, 'abortedTransactions', () => () => [], find())
+  const law = await withBug(ReadableLog.prototype, 'abortedTransactions', () => () => [], find())
   expect(law).toBe('read_committed returns only committed records')
 })
 planted('a new instance of a producer has the epoch of the old one', async () => {

@@ -1,7 +1,8 @@
 /** Reads the partitions of one Fetch: finds out what may be read, waits for enough records and throttles followers that are out of sync. */
 import type { Clock, FileRange, Timers } from '../../host/host.ts'
 import type { Refused } from '../log/append.ts'
-import type { PartitionLog, ReadOutcome } from '../log/partition-log.ts'
+import type { PartitionLog } from '../log/partition-log.ts'
+import type { ReadOutcome } from '../log/read-segments.ts'
 import { errors } from '../protocol/errors.ts'
 import { FetchWait, type AwaitedRead } from './fetch-wait.ts'
 import type { Partition } from './partition.ts'

@@ -1,7 +1,7 @@
 /** What was read in advance must equal what the file has when it is requested. */
 import { expect, test } from 'vitest'
 import { LargeReads } from '../../../src/kafka/log/large-reads.ts'
-import type { ReadOutcome } from '../../../src/kafka/log/partition-log.ts'
+import type { ReadOutcome } from '../../../src/kafka/log/read-segments.ts'
 import { decodeBatches } from '../../../src/kafka/records/decode.ts'
 import { SimulatedDisk } from '../../../src/simulation/disk.ts'
 import { openOn, produce } from './bench.ts'
