@@ -1,7 +1,7 @@
 import { test, expect } from 'vitest'
 import { InternalLog } from '../../src/kafka/broker/internal-log.ts'
 import { ControllerContext } from '../../src/kafka/controller/controller-context.ts'
-import { Group } from '../../src/kafka/groups/group.ts'
+import { Group } from '../../src/kafka/groups/classic/classic-group.ts'
 import type { CommitInput, Input as GroupInput, Output as GroupOutput } from '../../src/kafka/groups/steps.ts'
 import { ControllerZooKeeper } from '../../src/kafka/metadata/controller-zookeeper.ts'
 import { Partition, type AppendOptions, type PartitionState } from '../../src/kafka/replication/partition.ts'

@@ -1,5 +1,5 @@
 /** Reads and writes the logs of `__consumer_offsets` and `__transaction_state` for the coordinators. */
-import type { AppendedBatch, GroupStorage } from '../groups/group-storage.ts'
+import type { AppendedBatch, GroupStorage } from '../coordinator/coordinator-storage.ts'
 import { errors } from '../protocol/errors.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import type { TransactionStorage } from '../transactions/transaction-storage.ts'

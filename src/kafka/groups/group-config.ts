@@ -1,6 +1,6 @@
 /** The configuration of the group coordinator, in its own units. */
 import type { CodecName } from '../records/compression.ts'
-import type { GroupLimits } from './group.ts'
+import type { GroupLimits } from './classic/classic-group.ts'
 
 export interface GroupConfig extends GroupLimits {
   readonly sessionTimeoutMsMin: number

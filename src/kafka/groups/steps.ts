@@ -1,6 +1,6 @@
 /** The inputs and outputs of `Group.step`. */
 import type { Commit, TopicPartition } from './committed-offsets.ts'
-import type { Protocol } from './members.ts'
+import type { Protocol } from './classic/members.ts'
 import type { GroupValue } from './offsets-records.ts'
 
 /** Deadlines use the monotonic clock, records the wall clock. */

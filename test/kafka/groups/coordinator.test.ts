@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { GroupCoordinator, type Asker } from '../../../src/kafka/groups/group-coordinator.ts'
 import type { GroupConfig } from '../../../src/kafka/groups/group-config.ts'
-import type { AppendedBatch, GroupStorage } from '../../../src/kafka/groups/group-storage.ts'
+import type { AppendedBatch, GroupStorage } from '../../../src/kafka/coordinator/coordinator-storage.ts'
 import { Batch } from '../../../src/kafka/records/batch.ts'
 import type { RequestOf } from '../../../src/kafka/protocol/api.ts'
 import type { JoinGroup } from '../../../src/kafka/protocol/join-group.ts'

@@ -1,6 +1,6 @@
 /** Runs one group: sends requests by name, sets the clock, and provides a log that accepts, delays or refuses appends. */
 import type { Commit, TopicPartition } from '../../../src/kafka/groups/committed-offsets.ts'
-import { Group, type GroupLimits } from '../../../src/kafka/groups/group.ts'
+import { Group, type GroupLimits } from '../../../src/kafka/groups/classic/classic-group.ts'
 import type { GroupRecord, Input, JoinAnswer, JoinInput, Leaving, Output, SyncAnswer } from '../../../src/kafka/groups/steps.ts'
 
 export const limits: GroupLimits = { sizeMax: 1000, initialRebalanceDelayMs: 3000, offsetMetadataMax: 20 }

@@ -1,7 +1,7 @@
 /** The records of __consumer_offsets, compared with those that Apache Kafka 3.9.1 has written. */
 import { expect, test } from 'vitest'
 import { OffsetsPartition } from '../../../src/kafka/groups/offsets-partition.ts'
-import { offsetsPartitionOf } from '../../../src/kafka/groups/offsets-partition-of.ts'
+import { offsetsPartitionOf } from '../../../src/kafka/coordinator/partition-of.ts'
 import { javaHashCode } from '../../../src/wire/java-hash.ts'
 import { OffsetsRecords } from '../../../src/kafka/groups/offsets-records.ts'
 import { Batch } from '../../../src/kafka/records/batch.ts'

@@ -3,8 +3,8 @@
  * machine.
  */
 import { expect, test } from 'vitest'
-import { Group } from '../../../src/kafka/groups/group.ts'
-import type { Member } from '../../../src/kafka/groups/members.ts'
+import { Group } from '../../../src/kafka/groups/classic/classic-group.ts'
+import type { Member } from '../../../src/kafka/groups/classic/members.ts'
 import type { GroupValue } from '../../../src/kafka/groups/offsets-records.ts'
 import type { Input, JoinInput } from '../../../src/kafka/groups/steps.ts'
 import { Simulation } from './simulation.ts'

@@ -3,7 +3,7 @@
  * return, appends are late, fail, or fail although they were stored, and the coordinator restarts. Checkers test what must always hold.
  */
 import assert from 'node:assert'
-import { Group, type GroupLimits } from '../../../src/kafka/groups/group.ts'
+import { Group, type GroupLimits } from '../../../src/kafka/groups/classic/classic-group.ts'
 import type { GroupRecord, Input, JoinAnswer, MemberClaim, Output, SyncAnswer } from '../../../src/kafka/groups/steps.ts'
 
 /** xorshift32: a failing run can be repeated with its seed. */

@@ -3,7 +3,7 @@
  * `__transaction_state`. The first request creates the topic. Share groups (key type 2) have no coordinator. Behaviour by version: v4 has
  * several keys.
  */
-import { offsetsPartitionOf } from '../../groups/offsets-partition-of.ts'
+import { offsetsPartitionOf } from '../../coordinator/partition-of.ts'
 import { errors, type KafkaError } from '../../protocol/errors.ts'
 import { FindCoordinator } from '../../protocol/find-coordinator.ts'
 import { nodeFor } from '../endpoints.ts'

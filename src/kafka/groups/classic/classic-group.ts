@@ -3,13 +3,13 @@
  * assignment is stored) → Stable. A group is Dead when it was deleted or another broker coordinates it.
  */
 import assert from 'node:assert'
-import { errors } from '../protocol/errors.ts'
-import { groupAppendError, offsetAppendError } from './append-errors.ts'
-import type { TopicPartition } from './committed-offsets.ts'
-import { GroupOffsets, type OffsetsInFlight, type OffsetsOwner } from './group-offsets.ts'
+import { errors } from '../../protocol/errors.ts'
+import { groupAppendError, offsetAppendError } from '../append-errors.ts'
+import type { TopicPartition } from '../committed-offsets.ts'
+import { GroupOffsets, type OffsetsInFlight, type OffsetsOwner } from '../group-offsets.ts'
 import { groupValueOf, membersIn, topicsReadBy } from './group-value.ts'
 import { Member, Members, type Predecessor } from './members.ts'
-import type { GroupValue } from './offsets-records.ts'
+import type { GroupValue } from '../offsets-records.ts'
 import {
   refusedJoin,
   refusedSync,
@@ -24,8 +24,8 @@ import {
   type SyncAnswer,
   type SyncInput,
   type Time,
-} from './steps.ts'
-import { consumerProtocolType } from './subscription.ts'
+} from '../steps.ts'
+import { consumerProtocolType } from '../subscription.ts'
 
 export interface GroupLimits {
   /** group.max.size */

@@ -1,7 +1,7 @@
 /** Converts the members of a group to its record and back. */
 import { Member, type Members } from './members.ts'
-import { UnknownRecordError, type GroupValue } from './offsets-records.ts'
-import { subscribedTopics } from './subscription.ts'
+import { UnknownRecordError, type GroupValue } from '../offsets-records.ts'
+import { subscribedTopics } from '../subscription.ts'
 
 const nothing = Buffer.alloc(0)
 
