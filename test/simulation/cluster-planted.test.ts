@@ -1,7 +1,8 @@
 import { test, expect } from 'vitest'
 import { InternalLog } from '../../src/kafka/broker/internal-log.ts'
 import { ControllerContext } from '../../src/kafka/controller/controller-context.ts'
-import { Group } from '../../src/kafka/groups/classic/classic-group.ts'
+import { ClassicGroup } from '../../src/kafka/groups/classic/classic-group.ts'
+import { GroupMachine } from '../../src/kafka/groups/group-machine.ts'
 import type { CommitInput, Input as GroupInput, Output as GroupOutput } from '../../src/kafka/groups/steps.ts'
 import { ControllerZooKeeper } from '../../src/kafka/metadata/controller-zookeeper.ts'
 import { Partition, type AppendOptions, type PartitionState } from '../../src/kafka/replication/partition.ts'
@@ -192,10 +193,10 @@ planted('a new controller does not notice that a broker was restarted', async ()
 planted('a member receives the assignment of another', async () => {
   const shares = new WeakMap<object, Uint8Array>()
   const law = await withBug(
-    Group.prototype,
+    GroupMachine.prototype,
     'step',
     (step) =>
-      function (this: Group, input: GroupInput) {
+      function (this: GroupMachine, input: GroupInput) {
         const outputs = step.call(this as never, input as never) as GroupOutput[]
         return outputs.map((output) => {
           if (output.kind !== 'synced' || output.answer.errorCode !== 0) return output
@@ -210,10 +211,10 @@ planted('a member receives the assignment of another', async () => {
 })
 planted('a coordinator accepts commits of an old generation', async () => {
   const law = await withBug(
-    Group.prototype,
+    ClassicGroup.prototype,
     'admitCommit',
     (admit) =>
-      function (this: Group, input: CommitInput) {
+      function (this: ClassicGroup, input: CommitInput) {
         const generation = input.member.generation < 0 ? input.member.generation : this.generation
         return admit.call(this as never, { ...input, member: { ...input.member, generation } } as never)
       } as never,
@@ -222,6 +223,6 @@ planted('a coordinator accepts commits of an old generation', async () => {
   expect(law).toBe('an old generation cannot commit')
 })
 planted('a coordinator accepts commits of former members', async () => {
-  const law = await withBug(Group.prototype, 'admitCommit', () => () => 0, find({ scenario: 'records', kinds: ['kill', 'pause'] }))
+  const law = await withBug(ClassicGroup.prototype, 'admitCommit', () => () => 0, find({ scenario: 'records', kinds: ['kill', 'pause'] }))
   expect(law).toBe('an old generation cannot commit')
 })

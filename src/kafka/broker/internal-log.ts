@@ -1,10 +1,9 @@
 /** Reads and writes the logs of `__consumer_offsets` and `__transaction_state` for the coordinators. */
-import type { AppendedBatch, GroupStorage } from '../coordinator/coordinator-storage.ts'
+import type { AppendedBatch, CoordinatorStorage } from '../coordinator/coordinator-storage.ts'
 import { errors } from '../protocol/errors.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
-import type { TransactionStorage } from '../transactions/transaction-storage.ts'
 
-export class InternalLog implements GroupStorage, TransactionStorage {
+export class InternalLog implements CoordinatorStorage {
   readonly #replicas: Pick<ReplicaManager, 'find'>
   readonly #topic: string
   constructor(replicas: Pick<ReplicaManager, 'find'>, topic: string) {

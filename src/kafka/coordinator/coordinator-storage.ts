@@ -1,4 +1,4 @@
-/** Access of the group coordinator to the log of `__consumer_offsets`. The broker implements it. */
+/** Access of a coordinator to the log of its topic. The broker implements it. */
 
 export interface AppendedBatch {
   /** 0, or the error code that a Produce request would receive. */
@@ -7,7 +7,7 @@ export interface AppendedBatch {
   readonly baseOffset: number
 }
 
-export interface GroupStorage {
+export interface CoordinatorStorage {
   /**
    * Appends one batch with acks −1. The batch has its place in the log before this returns. The promise resolves when all in-sync
    * replicas have it, or after `timeoutMs`. It never rejects, and promises resolve in the order of the appends.

@@ -1,7 +1,14 @@
 /** The configuration of the group coordinator, in its own units. */
 import type { CodecName } from '../records/compression.ts'
-import type { GroupLimits } from './classic/classic-group.ts'
 
+export interface GroupLimits {
+  /** group.max.size */
+  readonly sizeMax: number
+  /** group.initial.rebalance.delay.ms */
+  readonly initialRebalanceDelayMs: number
+  /** offset.metadata.max.bytes, counted in UTF-16 units as by Apache's broker. */
+  readonly offsetMetadataMax: number
+}
 export interface GroupConfig extends GroupLimits {
   readonly sessionTimeoutMsMin: number
   readonly sessionTimeoutMsMax: number

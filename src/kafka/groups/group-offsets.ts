@@ -1,43 +1,19 @@
 /** Commits, deletes and expires the offsets of a group. The group itself checks whether a member may commit. */
 import { errors } from '../protocol/errors.ts'
-import { CommittedOffsets, type TopicPartition } from './committed-offsets.ts'
+import { groupAppendError, offsetAppendError } from './append-errors.ts'
+import { CommittedOffsets, type Commit, type TopicPartition } from './committed-offsets.ts'
+import type { GroupLimits } from './group-config.ts'
+import type { GroupOutbox } from './group-outbox.ts'
 import { expiredOffsets, type RetentionFacts } from './retention.ts'
-import type { CommitInput, GroupRecord, Output } from './steps.ts'
+import type { CommitInput, GroupRecord } from './steps.ts'
 import { consumerProtocolType } from './subscription.ts'
 
-type OffsetRecord = Extract<GroupRecord, { kind: 'offset' }>
-/** Records that are being appended, until the outcome is known. */
-export type OffsetsInFlight =
-  | { kind: 'commit'; input: CommitInput; records: readonly OffsetRecord[]; tooLarge: ReadonlySet<number> }
-  /**
-   * Without a ticket there is no request: offsets expired, or their topic was deleted. With `errorCodes` the response has one for each
-   * partition.
-   */
-  | {
-      kind: 'removal'
-      ticket: number | undefined
-      records: readonly GroupRecord[]
-      partitions: readonly TopicPartition[]
-      errorCodes: readonly number[] | undefined
-      reason: string
-    }
-
-/** The part of the group that its offsets use. */
-export interface OffsetsOwner {
-  /** offset.metadata.max.bytes, counted in UTF-16 units as by Apache's broker. */
-  metadataMax(): number
-  generation(): number
-  facts(): RetentionFacts
-  /** Whether a member id was assigned whose client has not joined yet. */
-  isAwaited(): boolean
-  emit(output: Output): void
-  note(event: string, facts: Readonly<Record<string, unknown>>): void
-  persist(
-    purpose: 'offsets' | 'group',
-    records: readonly GroupRecord[],
-    was: OffsetsInFlight,
-    producer?: { readonly id: number; readonly epoch: number },
-  ): void
+/** What the removal of offsets has to know of their group, whatever its protocol. */
+export interface GroupFacts extends RetentionFacts {
+  /** A member id was assigned whose client has not joined yet. */
+  readonly awaitsMember: boolean
+  /** False for a group that has only stored offsets. */
+  readonly hasRecord: boolean
 }
 
 /** Offsets that are named in one event. */
@@ -50,109 +26,110 @@ const outsidersMax = 1_000
 const backwardsMs = 10_000
 
 export class GroupOffsets {
-  readonly #owner: OffsetsOwner
+  readonly #limits: GroupLimits
+  readonly #outbox: GroupOutbox
   /** Connections that have committed offsets without being members. */
   readonly #outsiders = new Set<string>()
   #backwardsUntil = -Infinity
   readonly committed = new CommittedOffsets()
 
-  constructor(owner: OffsetsOwner) {
-    this.#owner = owner
+  constructor(limits: GroupLimits, outbox: GroupOutbox) {
+    this.#limits = limits
+    this.#outbox = outbox
   }
 
   commit(input: CommitInput): void {
-    const tooLarge = new Set<number>()
-    const records: OffsetRecord[] = []
-    for (const [index, commit] of input.commits.entries())
-      if (commit.metadata.length > this.#owner.metadataMax()) tooLarge.add(index)
-      else records.push({ kind: 'offset', commit })
-    const was = { kind: 'commit', input, records, tooLarge } as const
-    if (records.length === 0) return this.#answerCommit(was, 0)
-    const commits = records.map(({ commit }) => commit)
-    if (input.producer) this.committed.transactionBegan(input.producer.id, commits)
+    const { ticket, producer } = input
+    const fits = ({ metadata }: Commit) => metadata.length <= this.#limits.offsetMetadataMax
+    const answer = (errorCode: number) => {
+      const errorCodes = input.commits.map((commit) => (fits(commit) ? errorCode : errors.offsetMetadataTooLarge.code))
+      this.#outbox.emit({ kind: 'answeredEach', ticket, errorCode, errorCodes })
+    }
+    const commits = input.commits.filter(fits)
+    if (commits.length === 0) return answer(0)
+    if (producer) this.committed.transactionBegan(producer.id, commits)
     else this.committed.began(commits)
-    this.#owner.persist('offsets', records, was, input.producer)
+    const records = commits.map((commit): GroupRecord => ({ kind: 'offset', commit }))
+    const settled = (errorCode: number, baseOffset: number) => {
+      if (!producer) this.committed.ended(commits)
+      else if (errorCode !== 0) this.committed.transactionFailed(producer.id, commits)
+      if (errorCode === 0) {
+        if (!producer) this.#noteMoves(input, commits)
+        for (const record of records) this.replay(record, baseOffset, producer?.id)
+      }
+      answer(offsetAppendError(errorCode))
+    }
+    this.#outbox.persist({ purpose: 'offsets', records, producer, settled, abandoned: answer })
   }
 
   /** Refuses topics that members subscribe to. When the subscriptions are not known, that is every topic. */
-  deletePartitions(ticket: number, partitions: readonly TopicPartition[]): void {
-    const { isEmpty, protocolType, subscribedTopics } = this.#owner.facts()
-    if (!isEmpty && protocolType !== consumerProtocolType)
-      return this.#owner.emit({ kind: 'answeredEach', ticket, errorCode: errors.nonEmptyGroup.code, errorCodes: [] })
+  deletePartitions(group: GroupFacts, ticket: number, partitions: readonly TopicPartition[]): void {
+    const { isEmpty, protocolType, subscribedTopics } = group
+    const refuse = (errorCode: number) => this.#outbox.emit({ kind: 'answeredEach', ticket, errorCode, errorCodes: [] })
+    if (!isEmpty && protocolType !== consumerProtocolType) return refuse(errors.nonEmptyGroup.code)
     const isRead = ({ topic }: TopicPartition) => !isEmpty && (subscribedTopics?.has(topic) ?? true)
-    const errorCodes = partitions.map((of) => (isRead(of) ? errors.groupSubscribedToTopic.code : 0))
-    this.#remove(
-      partitions.filter((of) => !isRead(of)),
-      'an administrator deleted them',
-      ticket,
-      errorCodes,
-    )
+    const answer = (errorCode: number) => {
+      const errorCodes = partitions.map((of) => (isRead(of) ? errors.groupSubscribedToTopic.code : errorCode))
+      this.#outbox.emit({ kind: 'answeredEach', ticket, errorCode: 0, errorCodes })
+    }
+    const unread = partitions.filter((of) => !isRead(of))
+    this.#remove(group, unread, 'an administrator deleted them', answer, refuse)
   }
-  deleteAll(ticket: number): void {
+  deleteAll(group: GroupFacts, ticket: number): void {
     this.committed.forgetTransactions()
-    this.#remove([...this.committed], 'the group was deleted', ticket)
+    const answer = (errorCode: number) => this.#outbox.emit({ kind: 'answered', ticket, errorCode })
+    this.#remove(group, [...this.committed], 'the group was deleted', answer)
   }
-  partitionsDeleted(partitions: readonly TopicPartition[]): void {
+  partitionsDeleted(group: GroupFacts, partitions: readonly TopicPartition[]): void {
     this.committed.forgetTransactional(partitions)
-    this.#remove(partitions, 'their partitions were deleted')
+    this.#remove(group, partitions, 'their partitions were deleted')
   }
-  expire(time: { now: number; retentionMs: number }): void {
-    this.#remove(expiredOffsets(this.committed, this.#owner.facts(), time), 'they expired (offsets.retention.minutes)')
+  expire(group: GroupFacts, time: { now: number; retentionMs: number }): void {
+    this.#remove(group, expiredOffsets(this.committed, group, time), 'they expired (offsets.retention.minutes)')
   }
   /** Writes tombstones for the offsets that exist. An empty group is removed with its last offset. */
-  #remove(partitions: readonly TopicPartition[], reason: string, ticket?: number, errorCodes?: readonly number[]): void {
+  #remove(
+    group: GroupFacts,
+    partitions: readonly TopicPartition[],
+    reason: string,
+    answer: (errorCode: number) => void = () => {},
+    abandoned = answer,
+  ): void {
     const existing = partitions.filter((of) => this.committed.get(of) !== undefined)
     const records: GroupRecord[] = existing.map(({ topic, partition }) => ({ kind: 'offsetRemoved', of: { topic, partition } }))
-    const isLast =
-      this.#owner.facts().isEmpty && !this.committed.hasPending && existing.length === this.committed.size && !this.#owner.isAwaited()
-    // A group of generation 0 has only stored offsets, and has no record of its own.
-    if (isLast && this.#owner.generation() > 0) records.push({ kind: 'groupRemoved' })
-    const was = { kind: 'removal', ticket, records, partitions: existing, errorCodes, reason } as const
+    const isLast = group.isEmpty && !this.committed.hasPending && existing.length === this.committed.size && !group.awaitsMember
+    if (isLast && group.hasRecord) records.push({ kind: 'groupRemoved' })
+    if (records.length === 0) return answer(0)
     this.committed.began(existing)
-    if (records.length === 0) this.settled(was, 0, 0)
-    else this.#owner.persist('group', records, was)
+    const settled = (errorCode: number, baseOffset: number) => {
+      this.committed.ended(existing)
+      if (errorCode === 0) {
+        const offsets = existing.map((of) => `${of.topic}-${of.partition}: ${this.committed.get(of)?.offset}`)
+        for (const record of records) this.replay(record, baseOffset)
+        this.#outbox.note('offsets removed', { reason, offsets: fewOf(offsets) || undefined })
+      }
+      answer(groupAppendError(errorCode))
+    }
+    this.#outbox.persist({ purpose: 'group', records, settled, abandoned })
   }
 
-  /** Completes a commit or removal whose records were appended at `baseOffset` or could not be appended. */
-  settled(was: OffsetsInFlight, errorCode: number, baseOffset: number): void {
-    if (was.kind === 'commit') return this.#settleCommit(was, errorCode, baseOffset)
-    this.committed.ended(was.partitions)
-    if (errorCode === 0 && was.records.length > 0) {
-      const offsets = was.partitions.map((of) => `${of.topic}-${of.partition}: ${this.committed.get(of)?.offset}`)
-      for (const record of was.records) this.replay(record, baseOffset)
-      this.#owner.note('offsets removed', { reason: was.reason, offsets: fewOf(offsets) || undefined })
-    }
-    this.#answerRemoval(was, errorCode)
-  }
-  #settleCommit(was: Extract<OffsetsInFlight, { kind: 'commit' }>, errorCode: number, baseOffset: number): void {
-    const commits = was.records.map(({ commit }) => commit)
-    const { producer } = was.input
-    if (!producer) this.committed.ended(commits)
-    else if (errorCode !== 0) this.committed.transactionFailed(producer.id, commits)
-    if (errorCode === 0) {
-      if (!producer) this.#noteMoves(was)
-      for (const record of was.records) this.replay(record, baseOffset, producer?.id)
-    }
-    this.#answerCommit(was, errorCode)
-  }
   /**
    * Members commit all the time, and so do consumers that assign partitions to themselves. An event is only what goes back, and what a new
    * connection from outside the group changes, because that is how tools set offsets.
    */
-  #noteMoves({ input, records }: Extract<OffsetsInFlight, { kind: 'commit' }>): void {
-    const { member, committer, time } = input
+  #noteMoves({ member, committer, time }: CommitInput, commits: readonly Commit[]): void {
     const isOutside = member.generation < 0
     const isNew = isOutside && committer !== undefined && this.#isNew(committer.connectionId)
     if (!isNew && time.now < this.#backwardsUntil) return
     const moves: string[] = []
-    for (const { commit } of records) {
+    for (const commit of commits) {
       const before = this.committed.get(commit)?.offset
       if (isNew ? before !== commit.offset : before !== undefined && commit.offset < before)
         moves.push(`${commit.topic}-${commit.partition}: ${before ?? 'none'} → ${commit.offset}`)
     }
     if (moves.length === 0) return
     if (!isNew) this.#backwardsUntil = time.now + backwardsMs
-    this.#owner.note('offsets moved', {
+    this.#outbox.note('offsets moved', {
       reason: isOutside ? 'a tool or a consumer outside the group set them' : 'a member went back',
       offsets: fewOf(moves),
       member: member.memberId || undefined,
@@ -164,22 +141,6 @@ export class GroupOffsets {
     if (this.#outsiders.has(connectionId) || this.#outsiders.size >= outsidersMax) return false
     this.#outsiders.add(connectionId)
     return true
-  }
-  /** Answers a request whose outcome stays unknown, because the group is unloaded. */
-  abandoned(was: OffsetsInFlight, errorCode: number): void {
-    if (was.kind === 'commit') this.#answerCommit(was, errorCode)
-    else if (was.ticket !== undefined && was.errorCodes !== undefined)
-      this.#owner.emit({ kind: 'answeredEach', ticket: was.ticket, errorCode, errorCodes: [] })
-    else this.#answerRemoval(was, errorCode)
-  }
-  #answerCommit({ input, tooLarge }: Extract<OffsetsInFlight, { kind: 'commit' }>, errorCode: number): void {
-    const errorCodes = input.commits.map((_, index) => (tooLarge.has(index) ? errors.offsetMetadataTooLarge.code : errorCode))
-    this.#owner.emit({ kind: 'answeredEach', ticket: input.ticket, errorCode, errorCodes })
-  }
-  #answerRemoval({ ticket, errorCodes }: Extract<OffsetsInFlight, { kind: 'removal' }>, errorCode: number): void {
-    if (ticket === undefined) return
-    if (errorCodes === undefined) this.#owner.emit({ kind: 'answered', ticket, errorCode })
-    else this.#owner.emit({ kind: 'answeredEach', ticket, errorCode: 0, errorCodes: errorCodes.map((code) => code || errorCode) })
   }
 
   /** Applies a record of an offset. */

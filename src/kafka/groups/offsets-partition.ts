@@ -1,43 +1,43 @@
 /** One partition of `__consumer_offsets` that this broker leads: holds its groups, and reads and writes their records. */
+import { CoordinatorPartition, type LoadNotes, type RecordKinds } from '../coordinator/coordinator-partition.ts'
+import type { Time } from '../coordinator/machine.ts'
 import { controlType, controlTypeOf } from '../records/control.ts'
 import { cursorOn, recordsOf } from '../records/decode.ts'
 import { encodeBatch } from '../records/encode.ts'
 import type { Batch } from '../records/batch.ts'
 import type { CodecName } from '../records/compression.ts'
-import { Group, type GroupLimits } from './classic/classic-group.ts'
-import { OffsetsRecords, type OffsetValue } from './offsets-records.ts'
+import type { GroupLimits } from './group-config.ts'
+import { GroupMachine } from './group-machine.ts'
+import type { OffsetsRecords, OffsetValue } from './offsets-records.ts'
 import type { Commit } from './committed-offsets.ts'
-import type { GroupRecord, Output, Time } from './steps.ts'
+import type { GroupRecord, Persist } from './steps.ts'
 
-interface LoadNotes {
-  /** Called for each record that cannot be read and is skipped. */
-  unreadable(offset: number, error: unknown): void
-}
-
-export class OffsetsPartition {
-  readonly index: number
-  readonly leaderEpoch: number
-  readonly groups = new Map<string, Group>()
+export class OffsetsPartition extends CoordinatorPartition<GroupMachine> {
+  protected readonly kinds: RecordKinds = {
+    0: this.#replayOffset.bind(this),
+    1: this.#replayOffset.bind(this),
+    2: this.#replayGroup.bind(this),
+    // Groups of newer protocols.
+    other: () => {},
+  }
   /** Groups with offsets of an open transaction, by producer id. */
   readonly #groupsOfProducer = new Map<number, Set<string>>()
   readonly #records: OffsetsRecords
   readonly #limits: GroupLimits
-  loading = true
   /** While loading: one string for each topic name, and the previous record's key without its partition. */
   readonly #topics = new Map<string, string>()
   #lastKey: { readonly bytes: Buffer; readonly group: string; readonly topic: string } | undefined
 
   constructor(index: number, leaderEpoch: number, records: OffsetsRecords, limits: GroupLimits) {
-    this.index = index
-    this.leaderEpoch = leaderEpoch
+    super(index, leaderEpoch)
     this.#records = records
     this.#limits = limits
   }
 
   /** The group, created if it does not exist. */
-  groupOf(id: string, time: Time): Group {
-    let group = this.groups.get(id)
-    if (!group) this.groups.set(id, (group = new Group(id, this.#limits, time)))
+  groupOf(id: string, time: Time): GroupMachine {
+    let group = this.machines.get(id)
+    if (!group) this.machines.set(id, (group = new GroupMachine(id, this.#limits, time)))
     return group
   }
   opened(producerId: number, groupId: string): void {
@@ -46,14 +46,13 @@ export class OffsetsPartition {
     groups.add(groupId)
   }
   /** Returns the groups with offsets in the producer's transaction, and forgets them here. */
-  ended(producerId: number): Group[] {
+  ended(producerId: number): GroupMachine[] {
     const ids = this.#groupsOfProducer.get(producerId) ?? []
     this.#groupsOfProducer.delete(producerId)
-    return [...ids].flatMap((id) => this.groups.get(id) ?? [])
+    return [...ids].flatMap((id) => this.machines.get(id) ?? [])
   }
 
-  /** Applies one batch of the log. */
-  replay(batch: Batch, time: Time, notes: LoadNotes): void {
+  override replay(batch: Batch, time: Time, notes: LoadNotes): void {
     const { producerId } = batch
     if (batch.isControl) {
       const type = controlTypeOf(recordsOf(batch)[0]?.key ?? null)
@@ -62,10 +61,11 @@ export class OffsetsPartition {
         group.step({ kind: 'transactionEnded', producerId, committed: type === controlType.commit })
       return
     }
-    if (!batch.isLegacy) return this.#replayRecords(batch, time, notes)
-    for (const { key, value, offset } of recordsOf(batch)) this.#replayRecord({ key, value, offset }, batch, time, notes)
+    if (batch.isLegacy) super.replay(batch, time, notes)
+    else this.#replayInPlace(batch, time, notes)
   }
-  #replayRecords(batch: Batch, time: Time, notes: LoadNotes): void {
+  /** A partition may have millions of offsets. Those in the current format are read without a view of each key and value. */
+  #replayInPlace(batch: Batch, time: Time, notes: LoadNotes): void {
     const { baseOffset, isTransactional } = batch
     const cursor = cursorOn(batch)
     const { bytes } = cursor
@@ -75,25 +75,22 @@ export class OffsetsPartition {
       const plain = isTransactional || valueSize < 0 ? undefined : this.#records.readPlainOffset(bytes, valueFrom, valueSize)
       const of = plain && this.#plainKey(bytes, keyFrom, keySize)
       if (plain && of)
-        this.groupOf(of.group, time).replay(
+        this.groupOf(of.group, time).offsets.committed.replay(
           {
-            kind: 'offset',
-            commit: {
-              topic: of.topic,
-              partition: of.partition,
-              offset: plain.offset,
-              leaderEpoch: plain.leaderEpoch,
-              metadata: plain.metadata,
-              commitTimestamp: plain.commitTimestamp,
-              expireTimestamp: undefined,
-            },
+            topic: of.topic,
+            partition: of.partition,
+            offset: plain.offset,
+            leaderEpoch: plain.leaderEpoch,
+            metadata: plain.metadata,
+            commitTimestamp: plain.commitTimestamp,
+            expireTimestamp: undefined,
           },
           baseOffset,
         )
       else {
         const key = bytes.subarray(keyFrom, keyFrom + keySize)
         const value = valueSize < 0 ? null : bytes.subarray(valueFrom, valueFrom + valueSize)
-        this.#replayRecord({ key, value, offset: baseOffset + cursor.offsetDelta }, batch, time, notes)
+        this.replayRecord({ key, value, offset: baseOffset + cursor.offsetDelta }, batch, time, notes)
       }
     }
   }
@@ -118,65 +115,28 @@ export class OffsetsPartition {
     this.#lastKey = { bytes: Buffer.from(bytes.subarray(from, topicAt + 2 + topicSize)), group, topic }
     return { group, topic, partition: bytes.readInt32BE(topicAt + 2 + topicSize) }
   }
-  #replayRecord(
-    { key, value, offset }: { key: Buffer | null; value: Buffer | null; offset: number },
-    batch: Batch,
-    time: Time,
-    notes: LoadNotes,
-  ): void {
-    const { baseOffset, producerId } = batch
-    try {
-      const read = key === null ? undefined : this.#read(key, value)
-      if (!read) return
-      if (batch.isTransactional && read.record.kind !== 'offset' && read.record.kind !== 'offsetRemoved') return
-      this.groupOf(read.groupId, time).replay(read.record, baseOffset, batch.isTransactional ? producerId : -1)
-      if (batch.isTransactional) this.opened(producerId, read.groupId)
-    } catch (error) {
-      notes.unreadable(offset, error)
-    }
+  #replayOffset(key: Buffer, value: Buffer | null, { baseOffset, isTransactional, producerId }: Batch, time: Time): void {
+    const { group, ...of } = this.#records.readOffsetKey(key)
+    const record: GroupRecord =
+      value === null
+        ? { kind: 'offsetRemoved', of }
+        : { kind: 'offset', commit: { ...of, ...commitOf(this.#records.readOffset(value).value) } }
+    this.groupOf(group, time).replay(record, baseOffset, isTransactional ? producerId : -1)
+    if (isTransactional) this.opened(producerId, group)
   }
-  /** To be called when the log has been replayed. Forgets groups without state, and starts the sessions of the others. */
-  loaded(time: Time): { group: Group; outputs: Output[] }[] {
-    this.loading = false
+  #replayGroup(key: Buffer, value: Buffer | null, { baseOffset, isTransactional }: Batch, time: Time): void {
+    const id = this.#records.readGroupKey(key)
+    const record: GroupRecord = value === null ? { kind: 'groupRemoved' } : { kind: 'group', value: this.#records.readGroup(value).value }
+    if (!isTransactional) this.groupOf(id, time).replay(record, baseOffset)
+  }
+  override loaded(): void {
+    super.loaded()
     this.#topics.clear()
     this.#lastKey = undefined
-    const live = []
-    for (const group of this.groups.values())
-      if (group.isVoid) this.groups.delete(group.id)
-      else live.push({ group, outputs: group.step({ kind: 'loaded', time }) })
-    return live
-  }
-
-  #read(key: Uint8Array, value: Uint8Array | null): { groupId: string; record: GroupRecord } | undefined {
-    const named = this.#records.readKey(key)
-    switch (named.kind) {
-      case 'foreign':
-        return undefined
-      case 'group':
-        return {
-          groupId: named.group,
-          record: value === null ? { kind: 'groupRemoved' } : { kind: 'group', value: this.#records.readGroup(value).value },
-        }
-      case 'offset': {
-        const of = { topic: named.topic, partition: named.partition }
-        return {
-          groupId: named.group,
-          record:
-            value === null
-              ? { kind: 'offsetRemoved', of }
-              : { kind: 'offset', commit: { ...of, ...commitOf(this.#records.readOffset(value).value) } },
-        }
-      }
-    }
   }
 
   /** Encodes the batch of a group's `persist`. As in Apache's batches, the base sequence is 0 for offsets and −1 for other records. */
-  encode(
-    groupId: string,
-    { purpose, records, producer }: Extract<Output, { kind: 'persist' }>,
-    wallMs: number,
-    compression: CodecName,
-  ): Buffer {
+  encode(groupId: string, { purpose, records, producer }: Persist, wallMs: number, compression: CodecName): Buffer {
     const encoded = records.map((record) => this.#encode(groupId, record))
     return encodeBatch(encoded, {
       timestamp: wallMs,

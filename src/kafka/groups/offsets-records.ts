@@ -8,10 +8,9 @@
  * Written are version 1 of the offset key, 3 of the offset value (1 with an expiry of its own) and 3 of the group value. All others are
  * read.
  */
-import { printCodec, type Codec } from '../../wire/codec.ts'
 import { Reader } from '../../wire/reader.ts'
-import { array, bigint64, bytes, int32, int64, string, type Decoded, type Encodable, type Fields } from '../../wire/schema.ts'
-import { Writer } from '../../wire/writer.ts'
+import { array, bigint64, bytes, int32, int64, string, type Decoded } from '../../wire/schema.ts'
+import { Versions } from '../coordinator/record-versions.ts'
 import { int64At } from '../records/batch.ts'
 
 const offsetKeyFields = { group: string, topic: string, partition: int32 }
@@ -49,52 +48,6 @@ type OffsetsKey =
   /** Groups of newer protocols (key versions 3 and up), which this broker ignores. */
   | { kind: 'foreign'; version: number }
 
-const stringSizeMax = 0x7fff
-/** Whether the string fits into a record. Flexible requests can have longer ones. */
-export function fitsRecord(text: string): boolean {
-  return text.length * 3 <= stringSizeMax || Buffer.byteLength(text) <= stringSizeMax
-}
-
-/** A record has an unknown version or contradicts itself. */
-export class UnknownRecordError extends Error {
-  constructor(reason: string) {
-    super(reason)
-    this.name = 'UnknownRecordError'
-  }
-}
-
-/** The codecs of a record's versions, compiled at first use. */
-class Versions<F extends Fields> {
-  readonly name: string
-  readonly fields: F
-  readonly versionMax: number
-  /** First flexible version. */
-  readonly flexible: number
-  readonly #codecs: (Codec<F> | undefined)[] = []
-  constructor(name: string, fields: F, versionMax: number, flexible: number) {
-    this.name = name
-    this.fields = fields
-    this.versionMax = versionMax
-    this.flexible = flexible
-  }
-  #codec(version: number): Codec<F> {
-    return (this.#codecs[version] ??= printCodec(this.name, this.fields, version, version >= this.flexible ? 'compact' : 'classic'))
-  }
-  read(bytesRead: Uint8Array): { version: number; value: Decoded<F> } {
-    const reader = new Reader(bytesRead)
-    const version = reader.int16()
-    if (version < 0 || version > this.versionMax)
-      throw new UnknownRecordError(`${this.name} of version ${version}; known are 0 to ${this.versionMax}`)
-    return { version, value: this.#codec(version).read(reader) }
-  }
-  write(version: number, value: Encodable<F>): Buffer {
-    const writer = new Writer()
-    writer.int16(version)
-    this.#codec(version).write(writer, value)
-    return writer.toBuffer()
-  }
-}
-
 interface PlainOffset {
   readonly offset: number
   readonly leaderEpoch: number
@@ -113,9 +66,15 @@ export class OffsetsRecords {
 
   readKey(key: Uint8Array): OffsetsKey {
     const version = new Reader(key).int16()
-    if (version === 2) return { kind: 'group', version, group: this.#groupKey.read(key).value.group }
-    if (version === 0 || version === 1) return { kind: 'offset', version, ...this.#offsetKey.read(key).value }
+    if (version === 2) return { kind: 'group', version, group: this.readGroupKey(key) }
+    if (version === 0 || version === 1) return { kind: 'offset', version, ...this.readOffsetKey(key) }
     return { kind: 'foreign', version }
+  }
+  readOffsetKey(key: Uint8Array): Decoded<typeof offsetKeyFields> {
+    return this.#offsetKey.read(key).value
+  }
+  readGroupKey(key: Uint8Array): string {
+    return this.#groupKey.read(key).value.group
   }
   offsetKey(group: string, topic: string, partition: number, version = 1): Buffer {
     return this.#offsetKey.write(version, { group, topic, partition })

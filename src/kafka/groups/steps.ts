@@ -1,22 +1,12 @@
-/** The inputs and outputs of `Group.step`. */
+/** The inputs and outputs of `GroupMachine.step`. */
+import type { Lifecycle, Time } from '../coordinator/machine.ts'
 import type { Commit, TopicPartition } from './committed-offsets.ts'
 import type { Protocol } from './classic/members.ts'
 import type { GroupValue } from './offsets-records.ts'
 
-/** Deadlines use the monotonic clock, records the wall clock. */
-export interface Time {
-  /** Monotonic ms. */
-  readonly now: number
-  /** ms since 1970. */
-  readonly wallMs: number
-}
-
 /** A ticket identifies a request. The output with its response has the same ticket. */
 export type Input =
-  | JoinInput
-  | SyncInput
-  | { kind: 'heartbeat'; ticket: number; member: MemberClaim; time: Time }
-  | { kind: 'leave'; ticket: number; leaving: readonly Leaving[]; time: Time }
+  | ClassicInput
   | CommitInput
   | { kind: 'deleteOffsets'; ticket: number; partitions: readonly TopicPartition[]; time: Time }
   | { kind: 'delete'; ticket: number; time: Time }
@@ -26,11 +16,13 @@ export type Input =
   /** The records of an earlier `persist` were appended at `baseOffset`, or could not be appended. */
   | { kind: 'persisted'; token: number; errorCode: number; baseOffset: number; time: Time }
   | { kind: 'transactionEnded'; producerId: number; committed: boolean }
+export type ClassicInput =
+  | JoinInput
+  | SyncInput
+  | { kind: 'heartbeat'; ticket: number; member: MemberClaim; time: Time }
+  | { kind: 'leave'; ticket: number; leaving: readonly Leaving[]; time: Time }
   | { kind: 'ticked'; time: Time }
-  /** The group was loaded with its partition: the session timeouts of its members restart. */
-  | { kind: 'loaded'; time: Time }
-  /** This broker does not coordinate the group any more. */
-  | { kind: 'unloaded'; errorCode: number }
+  | Lifecycle
 
 /** The member that a request names as its sender. */
 export interface MemberClaim {
@@ -121,16 +113,17 @@ export type Output =
    * Response to LeaveGroup, OffsetCommit and OffsetDelete: an error code for each member or partition, in order, or one for the request.
    */
   | { kind: 'answeredEach'; ticket: number; errorCode: number; errorCodes: readonly number[] }
-  /** Records to append in one batch. The input `persisted` with the same token reports the outcome. */
-  | {
-      kind: 'persist'
-      token: number
-      purpose: 'offsets' | 'group'
-      records: readonly GroupRecord[]
-      producer?: { readonly id: number; readonly epoch: number }
-    }
+  | Persist
   /** A line for the log and for the history of the group. */
   | { kind: 'noted'; event: string; facts: Readonly<Record<string, unknown>> }
+/** Records to append in one batch. The input `persisted` with the same token reports the outcome. */
+export interface Persist {
+  kind: 'persist'
+  token: number
+  purpose: 'offsets' | 'group'
+  records: readonly GroupRecord[]
+  producer?: { readonly id: number; readonly epoch: number } | undefined
+}
 
 export const refusedJoin = (memberId: string, errorCode: number): JoinAnswer => ({
   errorCode,

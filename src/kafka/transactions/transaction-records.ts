@@ -8,10 +8,8 @@
  *
  * Only a value of the state Empty has null as partitions.
  */
-import { printCodec } from '../../wire/codec.ts'
-import { Reader } from '../../wire/reader.ts'
 import { array, bigint64, int16, int32, int64, int8, string } from '../../wire/schema.ts'
-import { Writer } from '../../wire/writer.ts'
+import { UnknownRecordError, Versions } from '../coordinator/record-versions.ts'
 import { encodeBatch } from '../records/encode.ts'
 import { stateNames, type Partitions, type TransactionValue } from './transaction-state.ts'
 
@@ -26,49 +24,23 @@ const valueFields = {
   startTimestamp: bigint64,
 }
 
-/** A record has an unknown version or contradicts itself. */
-export class UnknownRecordError extends Error {
-  constructor(reason: string) {
-    super(reason)
-    this.name = 'UnknownRecordError'
-  }
-}
-
-const stringSizeMax = 0x7fff
-/** Whether the id fits into a record. Flexible requests can have longer ones. */
-export function fitsRecord(id: string): boolean {
-  return id.length * 3 <= stringSizeMax || Buffer.byteLength(id) <= stringSizeMax
-}
-
 /** Reads and writes keys and values. Its only state are compiled codecs. */
 export class TransactionRecords {
   /** Shared by all values without partitions, which are most of the loaded ones. */
   readonly #nothing: Partitions = new Map()
-  readonly #key = printCodec('TransactionLogKey', keyFields, 0, 'classic')
-  readonly #values = [
-    printCodec('TransactionLogValue', valueFields, 0, 'classic'),
-    printCodec('TransactionLogValue', valueFields, 1, 'compact'),
-  ]
+  readonly #key = new Versions('TransactionLogKey', keyFields, 0, Infinity)
+  readonly #value = new Versions('TransactionLogValue', valueFields, 1, 1)
 
   readKey(key: Uint8Array): string {
-    const reader = new Reader(key)
-    const version = reader.int16()
-    if (version !== 0) throw new UnknownRecordError(`TransactionLogKey has version ${version}; this broker reads version 0`)
-    return this.#key.read(reader).transactionalId
+    return this.#key.read(key).value.transactionalId
   }
   writeKey(transactionalId: string): Buffer {
-    const writer = new Writer()
-    writer.int16(0)
-    this.#key.write(writer, { transactionalId })
-    return writer.toBuffer()
+    return this.#key.write(0, { transactionalId })
   }
 
   readValue(bytes: Uint8Array): TransactionValue {
-    const reader = new Reader(bytes)
-    const version = reader.int16()
-    const codec = this.#values[version]
-    if (!codec) throw new UnknownRecordError(`TransactionLogValue has version ${version}; this broker reads versions 0 and 1`)
-    const { producerId, producerEpoch, transactionTimeoutMs, status, partitions, lastUpdateTimestamp, startTimestamp } = codec.read(reader)
+    const { value } = this.#value.read(bytes)
+    const { producerId, producerEpoch, transactionTimeoutMs, status, partitions, lastUpdateTimestamp, startTimestamp } = value
     const state = stateNames[status]
     if (state === undefined || state === 'Dead' || state === 'PrepareEpochFence')
       throw new UnknownRecordError(`TransactionLogValue has status ${status}, which is never stored`)
@@ -88,9 +60,7 @@ export class TransactionRecords {
     }
   }
   writeValue({ producerId, producerEpoch, timeoutMs, state, partitions, lastUpdateMs, startMs }: TransactionValue): Buffer {
-    const writer = new Writer()
-    writer.int16(0)
-    this.#values[0].write(writer, {
+    return this.#value.write(0, {
       producerId,
       producerEpoch,
       transactionTimeoutMs: timeoutMs,
@@ -99,7 +69,6 @@ export class TransactionRecords {
       lastUpdateTimestamp: BigInt(lastUpdateMs),
       startTimestamp: BigInt(startMs),
     })
-    return writer.toBuffer()
   }
 
   /** A batch with one record. A null value removes the id. */

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { GroupCoordinator, type Asker } from '../../../src/kafka/groups/group-coordinator.ts'
 import type { GroupConfig } from '../../../src/kafka/groups/group-config.ts'
-import type { AppendedBatch, GroupStorage } from '../../../src/kafka/coordinator/coordinator-storage.ts'
+import type { AppendedBatch, CoordinatorStorage } from '../../../src/kafka/coordinator/coordinator-storage.ts'
 import { Batch } from '../../../src/kafka/records/batch.ts'
 import type { RequestOf } from '../../../src/kafka/protocol/api.ts'
 import type { JoinGroup } from '../../../src/kafka/protocol/join-group.ts'
@@ -27,10 +27,12 @@ const config: GroupConfig = {
 }
 const v9: Asker = { version: 9, clientId: 'c', clientHost: '/127.0.0.1' }
 
-class MemoryStorage implements GroupStorage {
+class MemoryStorage implements CoordinatorStorage {
   readonly batches = new Map<number, Buffer[]>()
   /** Reads of the log wait for it. */
   gate: Promise<void> = Promise.resolve()
+  /** The outcomes of appends wait for it. */
+  held: Promise<void> | undefined
   failures = 0
   errorCode = 0
   async append(partition: number, batch: Buffer): Promise<AppendedBatch> {
@@ -39,6 +41,7 @@ class MemoryStorage implements GroupStorage {
     const baseOffset = log.length === 0 ? 0 : new Batch(log[log.length - 1]).nextOffset
     new Batch(batch).baseOffset = baseOffset
     log.push(batch)
+    if (this.held) await this.held
     return { errorCode: 0, baseOffset }
   }
   async read(partition: number, offset = 0, sizeMax: number): Promise<Buffer> {
@@ -233,6 +236,21 @@ test('a resignation answers all waiting requests, and one with an older epoch is
   expect(groups.describe('g').errorCode).toBe(notCoordinator)
   await groups.elected(partition, 7)
   expect(groups.describe('g')).toMatchObject({ errorCode: 0, groupState: 'Stable', members: [{ memberId }] })
+})
+
+test('the stored replacement of a static member does not answer its later JoinGroup, which has the same ticket', async () => {
+  const all = await loaded()
+  const { host, groups, storage } = all
+  await stable(all)
+  let release = () => {}
+  storage.held = new Promise((resolve) => (release = resolve))
+  const [replaced, other] = await Promise.all([groups.join(joining(), v9), groups.join(joining({ groupInstanceId: 'other' }), v9)])
+  void groups.sync({ ...syncing(other.memberId, 2), groupInstanceId: 'other' })
+  const later = groups.join(joining({ memberId: replaced.memberId, protocols: [{ name: 'range', metadata: Buffer.from('new') }] }), v9)
+  release()
+  await host.pass(1)
+  void groups.join(joining({ memberId: other.memberId, groupInstanceId: 'other' }), v9)
+  expect(await later).toMatchObject({ errorCode: 0, generationId: 3 })
 })
 
 test('stopping answers all waiting requests and cancels all timers', async () => {

@@ -1,6 +1,7 @@
 /** Runs one group: sends requests by name, sets the clock, and provides a log that accepts, delays or refuses appends. */
 import type { Commit, TopicPartition } from '../../../src/kafka/groups/committed-offsets.ts'
-import { Group, type GroupLimits } from '../../../src/kafka/groups/classic/classic-group.ts'
+import type { GroupLimits } from '../../../src/kafka/groups/group-config.ts'
+import { GroupMachine } from '../../../src/kafka/groups/group-machine.ts'
 import type { GroupRecord, Input, JoinAnswer, JoinInput, Leaving, Output, SyncAnswer } from '../../../src/kafka/groups/steps.ts'
 
 export const limits: GroupLimits = { sizeMax: 1000, initialRebalanceDelayMs: 3000, offsetMetadataMax: 20 }
@@ -19,7 +20,7 @@ interface Claim {
 
 export class GroupBench {
   now = 1_000
-  group: Group
+  machine: GroupMachine
   /** With `holdsLog`: the appends that have no result yet. */
   held: Extract<Output, { kind: 'persist' }>[] = []
   /** What was noted for the log and the history. */
@@ -33,7 +34,10 @@ export class GroupBench {
   #uuids = 0
 
   constructor(options: Partial<GroupLimits> = {}) {
-    this.group = new Group('g', { ...limits, ...options }, this.time)
+    this.machine = new GroupMachine('g', { ...limits, ...options }, this.time)
+  }
+  get group() {
+    return this.machine.group
   }
   get time() {
     return { now: this.now, wallMs: this.now + 1_700_000_000_000 }
@@ -103,7 +107,7 @@ export class GroupBench {
     }))
   }
   committed(name: string, requireStable = false): number {
-    const { offset, errorCode } = this.group.fetchOffset(partitionOf(name), requireStable)
+    const { offset, errorCode } = this.machine.offsets.fetch(partitionOf(name), requireStable)
     return errorCode === 0 ? offset : -errorCode
   }
   deleteOffsets(...names: string[]): Asked<Each> {
@@ -113,7 +117,7 @@ export class GroupBench {
     return this.#ask((ticket) => ({ kind: 'delete', ticket, time: this.time }))
   }
   tell(input: Input): void {
-    this.perform(this.group.step(input))
+    this.perform(this.machine.step(input))
   }
   expire(retentionMs: number): void {
     this.tell({ kind: 'expireOffsets', retentionMs, time: this.time })
@@ -121,8 +125,8 @@ export class GroupBench {
   /** Advances the clock, and ticks the group at each of its `wakeAt` times. */
   pass(ms: number): void {
     const until = this.now + ms
-    while (this.group.wakeAt <= until) {
-      this.now = Math.max(this.now, this.group.wakeAt)
+    while (this.machine.wakeAt <= until) {
+      this.now = Math.max(this.now, this.machine.wakeAt)
       this.tell({ kind: 'ticked', time: this.time })
     }
     this.now = until
@@ -135,10 +139,10 @@ export class GroupBench {
   }
   /** A new coordinator reads the log. */
   reload(options: Partial<GroupLimits> = {}): void {
-    this.perform(this.group.step({ kind: 'unloaded', errorCode: 16 }))
+    this.perform(this.machine.step({ kind: 'unloaded', errorCode: 16 }))
     this.held = []
-    this.group = new Group('g', { ...limits, ...options }, this.time)
-    for (const [index, record] of this.log.entries()) this.group.replay(record, index)
+    this.machine = new GroupMachine('g', { ...limits, ...options }, this.time)
+    for (const [index, record] of this.log.entries()) this.machine.replay(record, index)
     this.tell({ kind: 'loaded', time: this.time })
   }
 

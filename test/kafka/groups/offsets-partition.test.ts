@@ -17,7 +17,7 @@ function loaded(...batches: { key: Buffer; value: Buffer | null }[][]) {
     baseOffset += batch.length
   }
   const offsetOf = (group: string, topic: string, index: number) => {
-    const found = partition.groups.get(group)?.fetchOffset({ topic, partition: index }, false)
+    const found = partition.machines.get(group)?.offsets.fetch({ topic, partition: index }, false)
     return found && [found.offset, found.metadata, found.leaderEpoch]
   }
   return { partition, unreadable, offsetOf }
@@ -61,7 +61,7 @@ test('offsets of all key and value versions are read, whatever the records aroun
     [6, '', -1],
     [7, 'm', 4],
   ])
-  expect([...partition.groups.keys()]).toEqual(['g', 'gt', 'größe', 'old', 'new'])
+  expect([...partition.machines.keys()]).toEqual(['g', 'gt', 'größe', 'old', 'new'])
 })
 test('a truncated value, an unknown version and a number beyond 2^53 are reported and skipped', () => {
   const whole = records.offsetValue(value(1, 'words'))

@@ -19,7 +19,7 @@ const notes = {
 function load(partition: 0 | 2 | 3, upTo = Infinity): OffsetsPartition {
   const loaded = new OffsetsPartition(partition, 0, new OffsetsRecords(), limits)
   for (const bytes of goldenBatches(partition).slice(0, upTo)) loaded.replay(new Batch(bytes), time, notes)
-  loaded.loaded(time)
+  loaded.loaded()
   return loaded
 }
 
@@ -54,14 +54,14 @@ test.each([0, 2, 3] as const)(
 )
 
 test('a deleted group has its offsets before its tombstones are replayed, and is gone afterwards', () => {
-  expect(load(2).groups.size).toBe(0)
-  const before = load(2, 9).groups.get('g1')!
+  expect(load(2).machines.size).toBe(0)
+  const { group: before, offsets } = load(2, 9).machines.get('g1')!
   expect([before.state, before.generation, before.protocolType]).toEqual(['Empty', 5, 'consumer'])
-  expect(before.fetchOffset({ topic: 'a', partition: 1 }, false)).toEqual({ offset: 1193, leaderEpoch: 0, metadata: '', errorCode: 0 })
+  expect(offsets.fetch({ topic: 'a', partition: 1 }, false)).toEqual({ offset: 1193, leaderEpoch: 0, metadata: '', errorCode: 0 })
 })
 
 test('a group with members is loaded as Stable, with leader, protocol, subscriptions and assignments', () => {
-  const group = load(2, 1).groups.get('g1')!
+  const { group } = load(2, 1).machines.get('g1')!
   expect([group.state, group.generation, group.protocolType]).toEqual(['Stable', 1, 'consumer'])
   const { members, protocol } = group.describe()
   expect(protocol).toBe('range')
@@ -72,10 +72,10 @@ test('a group with members is loaded as Stable, with leader, protocol, subscript
 })
 
 test('offsets of a transaction are applied by its commit marker and dropped by its abort marker', () => {
-  const offsetAfter = (batches: number) => load(3, batches).groups.get('g2')?.fetchOffset({ topic: 'a', partition: 0 }, false).offset
+  const offsetAfter = (batches: number) => load(3, batches).machines.get('g2')?.offsets.fetch({ topic: 'a', partition: 0 }, false).offset
   expect([1, 2, 3, 4, 5, 6].map(offsetAfter)).toEqual([-1, 10, 10, 20, 20, 20])
   expect(offsetAfter(14)).toBe(50)
-  expect(load(3, 3).groups.get('g2')?.fetchOffset({ topic: 'a', partition: 0 }, true).errorCode).toBe(88)
+  expect(load(3, 3).machines.get('g2')?.offsets.fetch({ topic: 'a', partition: 0 }, true).errorCode).toBe(88)
 })
 
 test('a group belongs to the partition that Java would choose', () => {
@@ -132,5 +132,5 @@ test('records of groups of newer protocols are skipped; unreadable ones are repo
   ])
   partition.replay(new Batch(batch), time, { unreadable: (offset) => unreadable.push(offset) })
   expect(unreadable).toEqual([1])
-  expect([...partition.groups.keys()]).toEqual(['g'])
+  expect([...partition.machines.keys()]).toEqual(['g'])
 })

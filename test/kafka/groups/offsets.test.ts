@@ -39,14 +39,14 @@ test.each([
 
 test('the commit that is later in the log wins, whichever is acknowledged first', () => {
   const bench = new GroupBench()
-  bench.group.replay(
+  bench.machine.replay(
     {
       kind: 'offset',
       commit: { topic: 't', partition: 0, offset: 9, leaderEpoch: -1, metadata: '', commitTimestamp: 0, expireTimestamp: undefined },
     },
     20,
   )
-  bench.group.replay(
+  bench.machine.replay(
     {
       kind: 'offset',
       commit: { topic: 't', partition: 0, offset: 3, leaderEpoch: -1, metadata: '', commitTimestamp: 0, expireTimestamp: undefined },
@@ -208,7 +208,7 @@ test('only an empty group can be deleted, with all of its offsets', () => {
   expect(bench.delete().answer?.errorCode).toBe(none)
   expect(bench.group.state).toBe('Dead')
   bench.reload()
-  expect([bench.group.isVoid, bench.committed('t-0')]).toEqual([true, -1])
+  expect([bench.machine.isVoid, bench.committed('t-0')]).toEqual([true, -1])
 })
 
 test('a group whose deletion cannot be stored still exists', () => {

@@ -3,7 +3,8 @@
  * return, appends are late, fail, or fail although they were stored, and the coordinator restarts. Checkers test what must always hold.
  */
 import assert from 'node:assert'
-import { Group, type GroupLimits } from '../../../src/kafka/groups/classic/classic-group.ts'
+import type { GroupLimits } from '../../../src/kafka/groups/group-config.ts'
+import { GroupMachine } from '../../../src/kafka/groups/group-machine.ts'
 import type { GroupRecord, Input, JoinAnswer, MemberClaim, Output, SyncAnswer } from '../../../src/kafka/groups/steps.ts'
 
 /** xorshift32: a failing run can be repeated with its seed. */
@@ -24,7 +25,6 @@ export class Chance {
   }
 }
 
-type GroupClass = new (...args: ConstructorParameters<typeof Group>) => Group
 type Answered = Extract<Output, { ticket: number }>
 const sessionMs = 6_000
 const rebalanceMs = 10_000
@@ -50,9 +50,8 @@ interface Append {
 
 export class Simulation {
   readonly chance: Chance
-  readonly groupClass: GroupClass
   now = 0
-  group: Group
+  machine: GroupMachine
   readonly log: GroupRecord[] = []
   faults = true
   events = 0
@@ -78,14 +77,16 @@ export class Simulation {
   #offsetAcknowledged = -1
   readonly #offsetsNotStored = new Set<number>()
 
-  constructor(seed: number, groupClass: GroupClass = Group) {
+  constructor(seed: number) {
     this.chance = new Chance(seed)
-    this.groupClass = groupClass
-    this.group = new groupClass('g', limits, this.time)
+    this.machine = new GroupMachine('g', limits, this.time)
     this.clients = Array.from(
       { length: 2 + this.chance.below(3) },
       (_, index) => new Client(this, index, this.chance.one(2) ? `static-${index}` : null),
     )
+  }
+  get group() {
+    return this.machine.group
   }
   get time() {
     return { now: this.now, wallMs: this.now }
@@ -110,7 +111,7 @@ export class Simulation {
         if (next < 0 || event.at < this.#queue[next].at || (event.at === this.#queue[next].at && event.order < this.#queue[next].order))
           next = index
       const at = next < 0 ? Infinity : this.#queue[next].at
-      const wake = Math.max(this.group.wakeAt, this.now)
+      const wake = Math.max(this.machine.wakeAt, this.now)
       if (Math.min(at, wake) > end) break
       if (++this.events > 100_000) throw new Error(`no end in sight at ${this.now}`)
       if (wake <= at) {
@@ -158,7 +159,7 @@ export class Simulation {
     })
   }
   tell(input: Input): void {
-    for (const output of this.group.step(input)) this.#perform(output)
+    for (const output of this.machine.step(input)) this.#perform(output)
   }
   #perform(output: Output): void {
     switch (output.kind) {
@@ -217,8 +218,8 @@ export class Simulation {
     this.#appends = []
     if (this.chance.one(2)) this.tell({ kind: 'unloaded', errorCode: 16 })
     this.#waiting.clear()
-    this.group = new this.groupClass('g', limits, this.time)
-    for (const [offset, record] of this.log.entries()) this.group.replay(record, offset)
+    this.machine = new GroupMachine('g', limits, this.time)
+    for (const [offset, record] of this.log.entries()) this.machine.replay(record, offset)
     this.#generationSeen = 0
     assert(
       this.group.generation >= this.#generationStored,
@@ -240,7 +241,7 @@ export class Simulation {
     assert(group.generation >= this.#generationSeen, `generation never goes back: ${this.#generationSeen} → ${group.generation}`)
     this.#generationSeen = group.generation
     assert(group.size <= limits.sizeMax, `${group.size} members, group.max.size is ${limits.sizeMax}`)
-    const { offset } = group.fetchOffset({ topic: 't', partition: 0 }, false)
+    const { offset } = this.machine.offsets.fetch({ topic: 't', partition: 0 }, false)
     assert(offset >= this.#offsetAcknowledged, `offset ${this.#offsetAcknowledged} was acknowledged, ${offset} is committed`)
     assert(!this.#offsetsNotStored.has(offset), `offset ${offset} could not be appended, and is committed`)
     for (const { kind, since } of this.#waiting.values())

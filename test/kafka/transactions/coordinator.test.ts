@@ -1,24 +1,24 @@
 import { beforeEach, expect, test } from 'vitest'
+import type { AppendedBatch, CoordinatorStorage } from '../../../src/kafka/coordinator/coordinator-storage.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
 import { Batch } from '../../../src/kafka/records/batch.ts'
 import type { Marker, MarkerChannel } from '../../../src/kafka/transactions/marker-channel.ts'
 import { TransactionCoordinator } from '../../../src/kafka/transactions/transaction-coordinator.ts'
 import type { TopicPartition } from '../../../src/kafka/transactions/transaction-state.ts'
-import type { TransactionStorage } from '../../../src/kafka/transactions/transaction-storage.ts'
 import { VirtualHost } from '../groups/virtual-host.ts'
 import { goldenBatches } from './golden.ts'
 
-class MemoryStorage implements TransactionStorage {
+class MemoryStorage implements CoordinatorStorage {
   readonly batches: Buffer[] = []
   errorCode = 0
   reads = 0
   failReads = 0
-  append(_partition: number, batch: Buffer): Promise<{ errorCode: number }> {
+  append(_partition: number, batch: Buffer): Promise<AppendedBatch> {
     if (this.errorCode === 0) {
       new Batch(batch).baseOffset = this.batches.length
       this.batches.push(batch)
     }
-    return Promise.resolve({ errorCode: this.errorCode })
+    return Promise.resolve({ errorCode: this.errorCode, baseOffset: this.errorCode === 0 ? this.batches.length - 1 : -1 })
   }
   read(_partition: number, offset = 0): Promise<Buffer> {
     this.reads++

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { Batch } from '../../../src/kafka/records/batch.ts'
 import { recordsOf } from '../../../src/kafka/records/decode.ts'
-import { fitsRecord, TransactionRecords, UnknownRecordError } from '../../../src/kafka/transactions/transaction-records.ts'
+import { fitsRecord, UnknownRecordError } from '../../../src/kafka/coordinator/record-versions.ts'
+import { TransactionRecords } from '../../../src/kafka/transactions/transaction-records.ts'
 import { mayFollow, type TransactionValue } from '../../../src/kafka/transactions/transaction-state.ts'
 import { goldenBatches } from './golden.ts'
 

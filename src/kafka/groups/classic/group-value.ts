@@ -1,23 +1,24 @@
 /** Converts the members of a group to its record and back. */
-import { Member, type Members } from './members.ts'
-import { UnknownRecordError, type GroupValue } from '../offsets-records.ts'
+import { UnknownRecordError } from '../../coordinator/record-versions.ts'
+import type { GroupValue } from '../offsets-records.ts'
 import { subscribedTopics } from '../subscription.ts'
+import { Member, type Members } from './members.ts'
 
 const nothing = Buffer.alloc(0)
 
 /** The record of a group. It has each member's metadata only for the chosen protocol. */
 export function groupValueOf(
-  members: Members,
   group: {
+    members: Members
     protocolType: string | undefined
     protocolName: string | undefined
     generation: number
     leader: string | undefined
     stateTimestamp: number | undefined
   },
-  assignmentOf: (member: Member) => Uint8Array,
+  assignmentOf = (member: Member) => member.assignment,
 ): GroupValue {
-  const { protocolName } = group
+  const { members, protocolName } = group
   return {
     protocolType: group.protocolType ?? '',
     generation: group.generation,
@@ -50,8 +51,11 @@ export function membersIn({ protocol, members }: GroupValue): Member[] {
     const member = new Member(
       stored.memberId,
       { instanceId: stored.groupInstanceId, clientId: stored.clientId, clientHost: stored.clientHost },
-      [{ name: protocol ?? '', metadata: stored.subscription }],
-      { rebalanceMs: stored.rebalanceTimeout < 0 ? stored.sessionTimeout : stored.rebalanceTimeout, sessionMs: stored.sessionTimeout },
+      {
+        protocols: [{ name: protocol ?? '', metadata: stored.subscription }],
+        rebalanceTimeoutMs: stored.rebalanceTimeout < 0 ? stored.sessionTimeout : stored.rebalanceTimeout,
+        sessionTimeoutMs: stored.sessionTimeout,
+      },
     )
     member.assignment = stored.assignment
     return member

@@ -7,6 +7,14 @@ export interface Protocol {
   readonly metadata: Uint8Array
 }
 
+export const noBytes: Uint8Array = new Uint8Array(0)
+
+/** What a member sends with each JoinGroup. */
+interface Terms {
+  readonly protocols: readonly Protocol[]
+  readonly rebalanceTimeoutMs: number
+  readonly sessionTimeoutMs: number
+}
 interface Identity {
   readonly instanceId: string | null
   readonly clientId: string
@@ -15,13 +23,10 @@ interface Identity {
 }
 
 /** The former identity of a replaced static member. It is restored if the replacement cannot be stored. */
-export interface Predecessor {
+interface Predecessor extends Terms {
   readonly id: string
   readonly clientId: string
   readonly clientHost: string
-  readonly protocols: readonly Protocol[]
-  readonly rebalanceTimeoutMs: number
-  readonly sessionTimeoutMs: number
 }
 
 export class Member {
@@ -32,7 +37,7 @@ export class Member {
   protocols: readonly Protocol[]
   rebalanceTimeoutMs: number
   sessionTimeoutMs: number
-  assignment: Uint8Array = new Uint8Array(0)
+  assignment = noBytes
   /** Tickets of the member's waiting requests. */
   joinTicket: number | undefined
   syncTicket: number | undefined
@@ -41,15 +46,17 @@ export class Member {
   /** The member is removed at this time unless it sends a request. Infinity while a request of it waits for a response. */
   deadline = Infinity
   predecessor: Predecessor | undefined
+  /** The waiting JoinGroup is the one that replaced the predecessor, and is answered when that is stored. */
+  awaitsTakeover = false
 
-  constructor(id: string, identity: Identity, protocols: readonly Protocol[], timeouts: { rebalanceMs: number; sessionMs: number }) {
+  constructor(id: string, identity: Identity, { protocols, rebalanceTimeoutMs, sessionTimeoutMs }: Terms) {
     this.id = id
     this.instanceId = identity.instanceId
     this.clientId = identity.clientId
     this.clientHost = identity.clientHost
     this.protocols = protocols
-    this.rebalanceTimeoutMs = timeouts.rebalanceMs
-    this.sessionTimeoutMs = timeouts.sessionMs
+    this.rebalanceTimeoutMs = rebalanceTimeoutMs
+    this.sessionTimeoutMs = sessionTimeoutMs
   }
 
   metadataFor(protocol: string): Uint8Array {
@@ -78,9 +85,6 @@ export class Members {
 
   get size(): number {
     return this.#byId.size
-  }
-  get staticCount(): number {
-    return this.#idByInstance.size
   }
   get(id: string): Member | undefined {
     return this.#byId.get(id)
@@ -139,12 +143,12 @@ export class Members {
     this.#byId.set(id, member)
     this.#idByInstance.set(member.instanceId, id)
   }
-  update(member: Member, protocols: readonly Protocol[], timeouts: { rebalanceMs: number; sessionMs: number }): void {
+  update(member: Member, { protocols, rebalanceTimeoutMs, sessionTimeoutMs }: Terms): void {
     this.#count(member.protocols, -1)
     member.protocols = protocols
     this.#count(protocols, 1)
-    member.rebalanceTimeoutMs = timeouts.rebalanceMs
-    member.sessionTimeoutMs = timeouts.sessionMs
+    member.rebalanceTimeoutMs = rebalanceTimeoutMs
+    member.sessionTimeoutMs = sessionTimeoutMs
   }
   #count(protocols: readonly Protocol[], by: 1 | -1): void {
     for (const name of new Set(protocols.map((protocol) => protocol.name))) {
