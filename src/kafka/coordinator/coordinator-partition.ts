@@ -7,7 +7,7 @@ import { UnknownRecordError } from './record-versions.ts'
 
 /** Applies a record to its machine; a null value is a tombstone. Throws when the record cannot be read. */
 type RecordKind = (key: Buffer, value: Buffer | null, batch: Batch, time: Time) => void
-/** By the version of the key, which names the kind in all topics of coordinators. `other` is for versions that this broker does not know. */
+/** By the version of the key, which names the kind in all topics of coordinators. `other` takes the unknown versions. */
 export type RecordKinds = Readonly<Partial<Record<number | 'other', RecordKind>>>
 
 export interface LoadNotes {
