@@ -28,10 +28,10 @@ async function started(config: Readonly<Record<string, string>> = {}): Promise<v
     validateOnly: false,
   })
   await ask(FindCoordinator, 2, { key: 'g', keyType: 0 })
-  await expect.poll(async () => (await ask(ListGroups, 5, { statesFilter: [], typesFilter: [] })).errorCode).toBe(0)
-  await expect
-    .poll(async () => (await ask(OffsetFetch, 7, { groupId: 'g', topics: null, groups: [], requireStable: false })).errorCode)
-    .toBe(0)
+  // The partitions of __consumer_offsets open one by one. Fifty ids with consecutive hashes reach each of them.
+  const groups = Array.from({ length: 50 }, (_, index) => String.fromCharCode(64 + index))
+  const unserved = async () => (await ask(DescribeGroups, 0, { groups })).groups.filter(({ errorCode }) => errorCode !== 0)
+  await expect.poll(unserved).toEqual([])
 }
 const joinRequest = (groupId: string, memberId: string, groupInstanceId: string | null = null) => ({
   groupId,
