@@ -22,6 +22,7 @@ interface Program {
 const programs = {
   'kcat': { about: 'librdkafka on the command line (Debian)', install: (installer) => installer.debian('kcat', 'kcat') },
   'nginx': { about: 'a web server that writes logs (Debian)', install: (installer) => installer.debian('/usr/sbin/nginx', 'nginx-light') },
+  'logrotate': { about: 'rotates log files (Debian)', install: (installer) => installer.debian('/usr/sbin/logrotate', 'logrotate') },
   'rsyslog': {
     about: 'rsyslog with its output to Kafka (Debian), unpacked; the folder that has it',
     install: (installer) => installer.unpacked('rsyslog', ['rsyslog', 'rsyslog-kafka', 'librdkafka1', 'libestr0', 'libfastjson4']),

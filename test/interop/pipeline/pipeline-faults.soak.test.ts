@@ -2,14 +2,11 @@
  * Lines go from a file through `filebeat`, Kafka and `logstash` into an index, while each of them is killed, the file is rotated and the
  * index is away. `ottla pipeline audit` must find each line once. `SOAK=minutes` sets the duration.
  */
-import { spawn, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
 import {
   appendFileSync,
   copyFileSync,
   existsSync,
   mkdtempSync,
-  openSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -24,6 +21,7 @@ import { Store } from '../../pipeline/processor/store.ts'
 import { run, until } from '../process.ts'
 import { unique } from '../programs.ts'
 import { program, useCluster } from '../target.ts'
+import { Stage } from './stage.ts'
 
 const soakMs = Number(process.env.SOAK || '1') * 60_000
 const linesPerSecond = 2_000
@@ -34,33 +32,7 @@ const cluster = useCluster({ kafka: { config: { 'num.partitions': 3, 'group.min.
 const store = new Store()
 const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms))
 
-/** A program that is killed and started again. */
-class Stage {
-  readonly #command: string
-  readonly #options: readonly string[]
-  #child: ChildProcess | undefined
-  constructor(command: string, options: readonly string[]) {
-    this.#command = command
-    this.#options = options
-  }
-  start(): void {
-    const out = openSync(join(folder, `${this.#command}.txt`), 'a')
-    this.#child = spawn(program(this.#command), this.#options, { stdio: ['ignore', out, out] })
-  }
-  async kill(): Promise<void> {
-    const child = this.#child
-    if (!child || child.exitCode !== null || child.signalCode !== null) return
-    const ended = once(child, 'exit')
-    child.kill('SIGKILL')
-    await ended
-  }
-  get pid(): number {
-    return this.#child!.pid!
-  }
-  get hasEnded(): boolean {
-    return this.#child !== undefined && (this.#child.exitCode !== null || this.#child.signalCode !== null)
-  }
-}
+const stageOf = (name: string, options: readonly string[]): Stage => new Stage(program(name), options, folder)
 const stages: Stage[] = []
 afterAll(async () => {
   for (const stage of stages) await stage.kill()
@@ -89,14 +61,8 @@ test(
       join(folder, 'pipeline.conf'),
       `input { kafka { bootstrap_servers => "${cluster.kafka.address}" topics => "${topic}" codec => json auto_offset_reset => earliest session_timeout_ms => 3000 heartbeat_interval_ms => 500 } }\noutput { elasticsearch { hosts => ["${store.url}"] index => "lines" } }\n`,
     )
-    const shipper = new Stage('filebeat', ['-e', '-c', join(folder, 'filebeat.yml'), '--path.data', join(folder, 'shipper')])
-    const processor = new Stage('logstash', [
-      '-f',
-      join(folder, 'pipeline.conf'),
-      '--path.data',
-      join(folder, 'data'),
-      '--api.enabled=false',
-    ])
+    const shipper = stageOf('filebeat', ['-e', '-c', join(folder, 'filebeat.yml'), '--path.data', join(folder, 'shipper')])
+    const processor = stageOf('logstash', ['-f', join(folder, 'pipeline.conf'), '--path.data', join(folder, 'data'), '--api.enabled=false'])
     stages.push(shipper, processor)
 
     let count = 0
@@ -170,7 +136,7 @@ test(
       join(folder, 'data/dead_letter_queue'),
       '--json',
     ])
-    const context = `${told.join(', ')}\n${readFileSync(join(folder, 'filebeat.txt'), 'utf8').slice(-5_000)}\n${readFileSync(join(folder, 'logstash.txt'), 'utf8').slice(-5_000)}`
+    const context = `${told.join(', ')}\n${shipper.output.slice(-5_000)}\n${processor.output.slice(-5_000)}`
     expect(JSON.parse(audit.stdout), context).toEqual({
       lines: count,
       records: count,
@@ -202,9 +168,9 @@ test('a long backlog does not grow the memory of filebeat or logstash', async ()
     join(folder, 'backlog.yml'),
     `filebeat.inputs: [{type: filestream, id: old, paths: ['${old}']}]\noutput.kafka: {hosts: ['${cluster.kafka.address}'], topic: ${name}}\n`,
   )
-  const shipper = new Stage('filebeat', ['-c', join(folder, 'backlog.yml'), '--path.data', join(folder, 'backlog-shipper')])
+  const shipper = stageOf('filebeat', ['-c', join(folder, 'backlog.yml'), '--path.data', join(folder, 'backlog-shipper')])
   const out = join(folder, 'backlog.txt')
-  const processor = new Stage('logstash', [
+  const processor = stageOf('logstash', [
     '-e',
     `input { kafka { bootstrap_servers => "${cluster.kafka.address}" topics => "${name}" group_id => "${name}" codec => json auto_offset_reset => earliest } } output { file { path => "${out}" codec => line { format => "%{message}" } } }`,
     '--path.data',
