@@ -93,7 +93,7 @@ export class Harvester {
       this.#splitter.take(wanted.subarray(0, read), taker)
       if (this.#template && events.length > before) room.chunk = Buffer.allocUnsafeSlow(chunk.length)
       // The span waits for the copy of a file that has just been truncated.
-      if (read === 0 && events.length === 0 && file.isOverwritten) return undefined
+      if (stop !== undefined && events.length === 0 && file.isOverwritten && file.place !== 'gone') return undefined
       isStop = stop !== undefined && (read === 0 || file.position >= stop)
     } while (stop !== undefined && !isStop)
     if (isStop) this.#stops.shift()

@@ -324,3 +324,24 @@ test.each([
     expect(scene.numbers).toEqual(scene.written)
   },
 )
+
+test.each([
+  ['filestream', "parsers: [{multiline: {pattern: '^ ', match: after, timeout: 1h}}]"],
+  ['logstash', 'codec => multiline { pattern => "^ " what => previous }'],
+] as const)('%s: a stack trace continues in the copy of its file, and ends with a truncation', async (program, settings) => {
+  const scene = new Scene(program)
+  await scene.play(async () => {
+    scene.append(log, 'first\n at a\n')
+    await scene.start(log, settings)
+    await scene.pass(3_000)
+    scene.append(log, ' at b\nsecond\n at c\n')
+    await scene.copyTruncate()
+    await scene.pass(3_000)
+    scene.append(log, 'third\n at d\n')
+    await scene.pass(3_000)
+    scene.truncate()
+    await scene.pass(310_000)
+  })
+  expect(scene.accepted.map(({ text }) => text).sort()).toEqual(['first\n at a\n at b', 'second\n at c', 'third\n at d'])
+  expect(scene.warnings).toEqual([])
+})
