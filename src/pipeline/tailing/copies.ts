@@ -1,7 +1,8 @@
 /** Decides whether a new file has content of its own, or is a copy that rotation made of a known file. Names count where bytes cannot. */
 import { inodeOf, isDetached } from './file-state.ts'
-import type { FollowedFile, Head } from './followed-file.ts'
-import { headSizeMax, type LogFile } from './log-file.ts'
+import type { FollowedFile } from './followed-file.ts'
+import type { Head } from './head.ts'
+import type { LogFile } from './log-file.ts'
 import { familyOf, isRotationOf, mayBeMadeOf } from './rotated-names.ts'
 
 /** Different files may have the same beginning up to this size. */
@@ -38,13 +39,14 @@ export async function relationOf(found: FollowedFile, head: Head, known: Followe
   const isSameFile = inodeOf(found.state.id) === inodeOf(known.state.id) && found.location === known.state.path
   if (isSameFile || !(isNamed || isLong || wasCompared)) return 'separate'
   const continues = await known.isContinuedBy(file)
-  if (continues !== 'shorter') return continues === 'yes' ? 'successor' : 'separate'
+  if (continues === 'no') return 'separate'
+  if (continues === 'yes' && head.bytes.length >= known.state.headSize) return 'successor'
   // A writer adds lines between the copy and the truncation. They may have been read from the original.
   const isOlder = isLong && found.modifiedMs <= (known.state.goneMs ?? 0)
-  const isWholeHead = Math.min(head.bytes.length, known.state.headSize) === headSizeMax
+  const isWholeHead = head.bytes.length === known.state.headSize
   const isCopy =
     known.place === 'missing'
-      ? isNamed || wasCompared || (isWholeHead && isDetached(known.state))
+      ? isNamed || wasCompared || (isLong && isWholeHead && isDetached(known.state))
       : isNamed && (wasCompared || isOlder || isWholeHead)
   return isCopy ? 'short' : 'separate'
 }

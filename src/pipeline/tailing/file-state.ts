@@ -17,6 +17,8 @@ export interface FileState {
   /** The checksum of the first `headSize` bytes. */
   headSize: number
   head: string
+  /** `Head.lineSums` in Base64. They recognize a copy that is shorter than `headSize`. */
+  lineSums?: string
   /** The checksum of the sample before `offset`. Empty if it is not known. */
   tail: string
   /** Earlier values of `offset` and `tail`, the oldest first. Reading continues at one of them if the file loses its end. */

@@ -3,6 +3,7 @@
  * returns only bytes that continue those before.
  */
 import { checksum, type FileState, type FileStates } from './file-state.ts'
+import { Head } from './head.ts'
 import { headSizeMax, sampleSize, type LogFile } from './log-file.ts'
 
 /**
@@ -15,20 +16,6 @@ type Place = 'inside' | 'outside' | 'missing' | 'gone'
 /** The marks cover a minute. Linux writes changed pages to the device within about half of that. */
 const [marksMax, markEveryMs] = [7, 10_000]
 const noTails = ['', checksum('')]
-
-/** The first bytes of a file. Many states are compared with them. */
-export class Head {
-  readonly bytes: Buffer
-  readonly #checksums = new Map<number, string>()
-
-  constructor(bytes: Buffer) {
-    this.bytes = bytes
-  }
-  checksumOf(size: number): string {
-    if (!this.#checksums.has(size)) this.#checksums.set(size, checksum(this.bytes.subarray(0, size)))
-    return this.#checksums.get(size)!
-  }
-}
 
 export class FollowedFile {
   readonly state: FileState
@@ -99,7 +86,9 @@ export class FollowedFile {
     const { headSize } = this.state
     if (headSize === 0 || head.bytes.length === 0) return false
     if (head.bytes.length >= headSize) return head.checksumOf(headSize) === this.state.head
-    return this.head.subarray(0, head.bytes.length).equals(head.bytes)
+    if (this.head.length >= head.bytes.length) return this.head.subarray(0, head.bytes.length).equals(head.bytes)
+    const known = Buffer.from(this.state.lineSums ?? '', 'base64')
+    return head.lineSums.length > 0 && known.subarray(0, head.lineSums.length).equals(head.lineSums)
   }
   /** Whether the file has the bytes before `position`. */
   async isContinuedBy(file: LogFile): Promise<'yes' | 'no' | 'shorter'> {
@@ -115,7 +104,7 @@ export class FollowedFile {
     if (this.isBlank) return true
     const { headSize, finalSize } = this.state
     const isFinal = finalSize !== undefined && finalSize === (await file.size())
-    if (headSize > 0 && !((isFinal || head.length >= headSize) && this.beginsLike(new Head(head)))) return false
+    if (headSize > 0 && !(head.length >= headSize && this.beginsLike(new Head(head)))) return false
     if (!isFinal && !file.isCompressed && (await this.isContinuedBy(file)) !== 'yes') return false
     this.recognize(head)
     return true
@@ -123,10 +112,15 @@ export class FollowedFile {
   /** Notes the first bytes, by which the content is recognized. */
   recognize(head: Buffer): void {
     if (head.length > this.head.length) this.head = head
-    if (head.length <= this.state.headSize) return
-    this.#states.changed(this.state.headSize === 0)
-    this.state.headSize = head.length
-    this.state.head = checksum(head)
+    if (head.length > this.state.headSize) this.setHead(head)
+  }
+  setHead(head: Buffer): void {
+    const { state } = this
+    this.#states.changed(state.headSize === 0)
+    this.head = head
+    state.headSize = head.length
+    state.head = checksum(head)
+    state.lineSums = new Head(head).lineSums.toString('base64')
   }
   /** Notes the size of its file. */
   measure(diskSize: number): void {

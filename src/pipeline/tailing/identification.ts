@@ -2,7 +2,8 @@
 import type { Catalog } from './catalog.ts'
 import { copySizeMin, hasCopyName, relationOf } from './copies.ts'
 import { checksum, isDetached } from './file-state.ts'
-import { Head, type FollowedFile } from './followed-file.ts'
+import type { FollowedFile } from './followed-file.ts'
+import { Head } from './head.ts'
 import type { LogFile } from './log-file.ts'
 import { familyOf, isRotationOf, unrotated } from './rotated-names.ts'
 
@@ -64,7 +65,7 @@ export class Identification {
     const match = this.#options.findsCopies ? await this.#match(one, head) : undefined
     if (match === 'waits') return
     if (!match) return this.#start(one, file, head)
-    return match.isShort && !takesShort ? 'short' : this.#adopt(match, one, file)
+    return match.isShort && !takesShort ? 'short' : this.#adopt(match, one, file, head)
   }
 
   async #match(one: FollowedFile, head: Head): Promise<Match | 'waits' | undefined> {
@@ -107,7 +108,7 @@ export class Identification {
     }
   }
 
-  async #adopt({ known, isShort }: Match, copy: FollowedFile, file: LogFile): Promise<void> {
+  async #adopt({ known, isShort }: Match, copy: FollowedFile, file: LogFile, head: Head): Promise<void> {
     const catalog = this.#catalog
     const size = await file.size()
     copy.file = undefined
@@ -117,6 +118,7 @@ export class Identification {
     if (isShort || (!file.isCompressed && size < (known.state.size ?? 0))) known.state.finalSize = size
     else delete known.state.finalSize
     known.attach(file, copy.location, catalog.now)
+    known.setHead(head.bytes)
     known.measure(size)
     known.modifiedMs = copy.modifiedMs
     known.changedAt = catalog.now

@@ -88,7 +88,7 @@ test('events that were not delivered are read again', async () => {
   await first.ended
   expect(sent.join('').match(/"message":"a"/g)).toHaveLength(1)
   const ids = [...sent.join('').matchAll(/"_id":"([^"]+)"/g)].map(([, id]) => id)
-  expect(ids).toEqual([expect.stringMatching(/-0$/), expect.stringMatching(/-2$/)])
+  expect(ids).toEqual([expect.stringMatching(/-0~\w+$/), expect.stringMatching(/-2~\w+$/)])
 })
 
 test('read mode takes whole files, compressed ones too, and removes them', async () => {

@@ -61,19 +61,21 @@ describe.each(['filestream', 'logstash'] as const)('%s', (program) => {
         }
       }),
     )
-    test('lines that were read between the copy and the truncation do not make the copy a new file', () =>
+    test.each([2, 20, 200])('lines that were read between the copy and the truncation do not make a copy of %i lines a new file', (count) =>
       expectEachOnce(async (scene) => {
-        await begun(scene, pattern, 100)
+        await begun(scene, pattern, count)
         await scene.copyTruncate(0, async () => {
           scene.write(10)
-          await scene.pass(8_000)
+          await scene.pass(count === 2 ? 1_500 : 8_000)
         })
         scene.write(5)
         await scene.pass(3_000)
-        await scene.stop()
+        await scene.stop().then(() => scene.start(pattern))
+        await scene.pass(3_000).then(() => scene.stop())
         await scene.compress(`${log}.1`)
         await scene.start(pattern)
-      }))
+      }),
+    )
     test.each(['runs', 'is stopped', 'is killed', 'is blocked'])('several rotations of each kind while the program %s', (how) =>
       expectEachOnce(async (scene) => {
         scene.banner = banner
