@@ -11,7 +11,7 @@ case $heap in
   *[gG]) heap=--max-old-space-size=$((${heap% *} * 1024)) ;;
   *[mM]) heap=--max-old-space-size=${heap% *} ;;
 esac
-# glibc keeps freed buffers for the next request, in one arena that the broker trims. src/cli/tool/allocator.ts has the reasons.
+# glibc keeps freed buffers for the next request, in one arena that the broker trims. src/program/allocator.ts has the reasons.
 MALLOC_MMAP_THRESHOLD_=${MALLOC_MMAP_THRESHOLD_:-268435456}
 MALLOC_TRIM_THRESHOLD_=${MALLOC_TRIM_THRESHOLD_:-268435456}
 MALLOC_ARENA_MAX=${MALLOC_ARENA_MAX:-1}

@@ -1,5 +1,5 @@
 /**
- * Bundles the programs that start servers, dist/cli/start/. Loading some 270 modules one by one takes a third of the time to the first
+ * Bundles the programs that start servers, dist/start/. Loading some 270 modules one by one takes a third of the time to the first
  * response. The modules stay for the library and the tools.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
 
 const dist = fileURLToPath(new URL('../dist/', import.meta.url))
-const start = `${dist}cli/start/`
+const start = `${dist}start/`
 const common = { platform: 'node', logLevel: 'warn' }
 
 /** These globals are getters, which V8 would call at each use. */
@@ -47,13 +47,13 @@ async function bundle(input, output) {
 }
 
 rmSync(start, { recursive: true, force: true })
-// Only scripts, not modules, can take V8's compiled code from an earlier start (src/cli/tool/bundle.ts).
+// Only scripts, not modules, can take V8's compiled code from an earlier start (src/program/bundle.ts).
 await bundle(
   {
     'ottla': `${dist}cli/ottla.js`,
     'kafka-server': `${dist}cli/kafka/kafka-server.js`,
     'zookeeper-server': `${dist}cli/zookeeper/zookeeper-server.js`,
-    'search-program': `${dist}cli/up/search-program.js`,
+    'search-program': `${dist}local/search-program.js`,
   },
   { dir: start, format: 'cjs', entryFileNames: '[name].cjs', chunkFileNames: '[name].cjs' },
 )
@@ -68,10 +68,10 @@ for (const name of readdirSync(start)) {
 // Programs of other threads and processes.
 await bundle(
   {
-    'console-thread': `${dist}cli/console/console-thread.js`,
+    'console-thread': `${dist}local/console-thread.js`,
     'pipeline-process': `${dist}cli/up/pipeline-process.js`,
   },
   { dir: start, format: 'esm', chunkFileNames: '[name].js' },
 )
 // `ottla deploy` sends this program to hosts that have no Ottla yet, so it is one file.
-await bundle(`${dist}cli/deploy/agent.js`, { file: `${start}agent.js`, format: 'esm', minify: true, codeSplitting: false })
+await bundle(`${dist}deploy/agent.js`, { file: `${start}agent.js`, format: 'esm', minify: true, codeSplitting: false })

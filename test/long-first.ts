@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { relative } from 'node:path'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-const long = /^test\/(?:manual|simulation|ottla|cli)\//
+const long = /^test\/(?:manual|simulation|ottla|cli|local)\//
 
 /** Starts the files of the rooms with long tests first, so that no long test runs alone at the end. `--sequence.shuffle` shuffles all. */
 export default class LongFirst extends BaseSequencer {

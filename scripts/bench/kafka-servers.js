@@ -1,7 +1,7 @@
 /** Clusters of Apache or Ottla for the benchmarks: one ZooKeeper server and some brokers, each in a folder of its own. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { allocatorSettings } from '../../dist/cli/tool/allocator.js'
+import { allocatorSettings } from '../../dist/program/allocator.js'
 import { cpuSeconds, freePort, here, javaOptions, load, log4jText, sleep, stop } from './processes.js'
 
 /**

@@ -3,11 +3,11 @@ import { nearest } from '../text/near.ts'
 import { fail } from './tool/failure.ts'
 import { commands, helpText } from './help.ts'
 import { endWithNpm } from './tool/npm-shell.ts'
-import { outliveReaders } from './tool/until-stopped.ts'
+import { outliveReaders } from '../program/until-stopped.ts'
 import { parseUpOptions } from './up/up-options.ts'
-import { shapeOf } from './up/up-shape.ts'
+import { shapeOf } from '../local/shape.ts'
 import { tuneForBroker } from './tool/tuning.ts'
-import { packageVersion } from './tool/version.ts'
+import { packageVersion } from '../program/package.ts'
 
 async function main([command, ...args]: readonly string[]): Promise<void> {
   if (command === undefined || command === 'help' || command === '--help' || command === '-h') return void process.stdout.write(helpText())
@@ -17,13 +17,13 @@ async function main([command, ...args]: readonly string[]): Promise<void> {
     const options = parseUpOptions(args)
     endWithNpm()
     outliveReaders()
-    if (options.brokers === 0 && options.coordinators === 0) return (await import('./up/search-thread.ts')).upSearch(options)
+    if (options.brokers === 0 && options.coordinators === 0) return (await import('../local/search-thread.ts')).upSearch(options)
     const shape = shapeOf(options)
     if (shape === undefined) {
       tuneForBroker()
-      return (await import('./up/up.ts')).up(options)
+      return (await import('../local/single.ts')).up(options)
     }
-    return (await import('./up/up-cluster.ts')).upCluster(options, shape)
+    return (await import('../local/cluster.ts')).upCluster(options, shape)
   }
   if (command === 'status') {
     if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(helpText())

@@ -5,10 +5,10 @@ import type { User } from '../../console/logins.ts'
 import type { Host } from '../../host/host.ts'
 import { clientProperties, securityOf, type ClientProperties } from '../kafka/client-properties.ts'
 import { OptionError } from '../tool/options.ts'
-import { readUserText } from '../tool/user-file.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { readUserText } from '../../program/user-file.ts'
+import { UsageError } from '../../program/usage-error.ts'
 import { readYamlFile } from '../tool/yaml-file.ts'
-import type { ConsoleServers } from './console-thread.ts'
+import type { ConsoleServers } from '../../local/console-thread.ts'
 
 export const serverOptions = ['bootstrap-server', 'command-config', 'zookeeper', 'elasticsearch', 'logstash', 'dead-letters'] as const
 type ServerOption = (typeof serverOptions)[number]

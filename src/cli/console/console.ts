@@ -4,7 +4,7 @@ import { helpText, OptionError, Options } from '../tool/options.ts'
 import { consoleOptions } from './console-options.ts'
 import { refuseCommandLine, type Tool } from '../tool/tool.ts'
 import { checkSecurity, readConsoleFile, serverOptions, serversFrom } from './console-file.ts'
-import { startConsole } from './console-server.ts'
+import { startConsole } from '../../local/console-server.ts'
 
 export const consoleTool: Tool = async (argv, io) => {
   let options: Options

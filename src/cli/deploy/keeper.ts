@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { consoleLogger } from '../../host/logger.ts'
 import { nodeHost } from '../../host/node.ts'
-import { rotatingSink } from '../tool/daemon.ts'
-import { Supervisor } from '../up/supervisor.ts'
+import { rotatingSink } from '../../program/daemon.ts'
+import { Supervisor } from '../../local/supervisor.ts'
 
 const retryMs = 2_000
 

@@ -2,7 +2,7 @@
 import { parseAddresses } from '../../kafka/client/addresses.ts'
 import { clientProperties } from '../kafka/client-properties.ts'
 import { clusterClient } from '../kafka/cluster-client.ts'
-import { tooFewFileDescriptors } from '../tool/file-descriptors.ts'
+import { tooFewFileDescriptors } from '../../program/file-descriptors.ts'
 import { helpText, OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { refuseCommandLine, type Tool, type ToolIo } from '../tool/tool.ts'
 import type { Finding } from './finding.ts'

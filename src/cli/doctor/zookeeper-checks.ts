@@ -4,7 +4,7 @@ import { connectZooKeeper } from '../../kafka/admin/brokers-in-zookeeper.ts'
 import { hostPort } from '../../text/host-port.ts'
 import { askWord, whyNoAnswer } from '../../zookeeper/client/four-letter-word.ts'
 import type { Finding } from './finding.ts'
-import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 interface ServerAddress {
   readonly host: string

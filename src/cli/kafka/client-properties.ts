@@ -7,11 +7,11 @@ import { securityFrom } from '../../kafka/client/client-settings.ts'
 import { LoginSettingError } from '../../kafka/client/login-setting-error.ts'
 import { readLoginFile } from '../../kafka/client/login-settings.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
-import { checkTokenUrls, loginFileIn } from './kafka-environment.ts'
-import { toolVariables } from '../tool/jvm-variables.ts'
+import { checkTokenUrls, loginFileIn } from '../../program/kafka-environment.ts'
+import { toolVariables } from '../../program/jvm-variables.ts'
 import { keyValues, OptionError, type Options } from '../tool/options.ts'
-import { readPropertiesFile, resolvedSettings } from '../tool/properties.ts'
-import { readUserBytes, readUserText } from '../tool/user-file.ts'
+import { readPropertiesFile, resolvedSettings } from '../../program/properties.ts'
+import { readUserBytes, readUserText } from '../../program/user-file.ts'
 
 export type ClientProperties = ReadonlyMap<string, string>
 

@@ -5,7 +5,7 @@ import { brokersIn, connectZooKeeper } from '../../kafka/admin/brokers-in-zookee
 import { clientProperties, numberIn, securityOf, type ClientProperties } from './client-properties.ts'
 import type { Options } from '../tool/options.ts'
 import type { ToolIo } from '../tool/tool.ts'
-import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 interface ClusterNamed {
   bootstrapServers?: string

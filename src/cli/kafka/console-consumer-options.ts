@@ -4,7 +4,7 @@ import { assignors } from '../../kafka/client/assignors.ts'
 import { booleanIn, numberIn, propertiesOf, wordIn, type ClientProperties } from './client-properties.ts'
 import { keyValues, OptionError, type Options, type OptionSpec } from '../tool/options.ts'
 import type { OffsetReset } from '../../kafka/client/position-sources.ts'
-import { readPropertiesFile } from '../tool/properties.ts'
+import { readPropertiesFile } from '../../program/properties.ts'
 import type { Formatter } from './formatter.ts'
 import { formatterOf } from './record-formatter.ts'
 

@@ -4,7 +4,7 @@ import { numberIn, propertiesOf, wordIn, type ClientProperties } from './client-
 import { LineReader } from './line-reader.ts'
 import { deliveryTimeoutOf, isIdempotent, levelsOf, partitioningOf } from './producer-properties.ts'
 import { keyValues, OptionError, type Options, type OptionSpec } from '../tool/options.ts'
-import { readPropertiesFile } from '../tool/properties.ts'
+import { readPropertiesFile } from '../../program/properties.ts'
 import type { RecordProducerOptions } from '../../kafka/client/record-producer.ts'
 
 export const producerAbout = 'This tool helps to read data from standard input and publish it to Kafka.'

@@ -22,7 +22,7 @@ import { javaMessage } from './java-exception.ts'
 import { inputLines } from '../tool/input-lines.ts'
 import { keyValues, OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
-import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 const aclsAbout = 'This tool helps to manage acls on kafka.'
 export const aclsOptions: readonly OptionSpec[] = [

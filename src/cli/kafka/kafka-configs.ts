@@ -7,10 +7,10 @@ import { alterBrokerInZooKeeper, brokerConfigInZooKeeper, type ZooKeeperPlace } 
 import { entitiesIn, type Entity } from './config-entities.ts'
 import { javaMessage } from './java-exception.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
-import { readPropertiesFile } from '../tool/properties.ts'
+import { readPropertiesFile } from '../../program/properties.ts'
 import { alterScram, alterScramInZooKeeper, describeScram, isScram } from './scram-credentials.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
-import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 const configsAbout = 'This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip or broker-logger'
 export const configsOptions: readonly OptionSpec[] = [

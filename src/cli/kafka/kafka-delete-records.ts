@@ -7,7 +7,7 @@ import { adminClient } from './cluster-client.ts'
 import { javaException } from './java-exception.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
-import { readUserJson } from '../tool/user-file.ts'
+import { readUserJson } from '../../program/user-file.ts'
 
 const deleteRecordsAbout = 'This tool helps to delete records of the given partitions down to the specified offset.'
 export const deleteRecordsOptions: readonly OptionSpec[] = [

@@ -7,7 +7,7 @@ import { adminClient } from './cluster-client.ts'
 import { javaException } from './java-exception.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
-import { readUserJson } from '../tool/user-file.ts'
+import { readUserJson } from '../../program/user-file.ts'
 
 const electionAbout =
   'This tool attempts to elect a new leader for a set of topic partitions. The type of elections supported are preferred replicas and unclean replicas.'

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs'
 import { placeholdersIn } from '../../kafka/config/placeholders.ts'
 import type { PropertyEntry } from '../../text/properties.ts'
-import { readOverride, readPropertiesFile, shellWordNotice } from '../tool/properties.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { readOverride, readPropertiesFile, shellWordNotice } from '../../program/properties.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 export const kafkaServerUsage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*'
 

@@ -2,9 +2,9 @@
 import { isAbsolute, join } from 'node:path'
 import { fail } from '../tool/failure.ts'
 import { parseKafkaServerOptions } from './kafka-server-options.ts'
-import { isScript, processesRunning, type FoundProcess } from '../tool/processes.ts'
+import { isScript, processesRunning, type FoundProcess } from '../../program/processes.ts'
 import { signalServers } from '../tool/signal-servers.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 const usage = `USAGE: kafka-server-stop.sh [--process-role=broker] [--node-id=N]
 Stops every broker of this user that kafka-server-start.sh has started, or the one whose broker.id is N`

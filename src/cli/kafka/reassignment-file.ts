@@ -1,6 +1,6 @@
 /** Reads the JSON files of kafka-reassign-partitions.sh: reassignments, and lists of topics for a proposal. */
 import type { ReplicaLogDir } from '../../kafka/admin/log-dir-moves.ts'
-import { readUserJson } from '../tool/user-file.ts'
+import { readUserJson } from '../../program/user-file.ts'
 
 export interface WantedPartition {
   readonly topic: string

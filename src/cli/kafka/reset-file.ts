@@ -5,7 +5,7 @@
 import { linesOfText } from '../../text/text-file.ts'
 import type { PartitionOffset } from '../../kafka/admin/offset-reset.ts'
 import { OptionError } from '../tool/options.ts'
-import { readUserText } from '../tool/user-file.ts'
+import { readUserText } from '../../program/user-file.ts'
 
 const columns = ['group', 'topic', 'partition', 'offset']
 /** Spreadsheets separate by semicolons or tabs where the comma belongs to numbers. Topics hold none of the three. */

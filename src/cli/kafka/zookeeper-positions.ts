@@ -17,7 +17,7 @@ import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
 import { connectZooKeeper } from '../../kafka/admin/brokers-in-zookeeper.ts'
 import { endsOf, type OffsetReset } from '../../kafka/client/position-sources.ts'
 import type { Position, PositionSource } from '../../kafka/client/record-consumer.ts'
-import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 interface ZooKeeperPositionsOptions {
   host: Host

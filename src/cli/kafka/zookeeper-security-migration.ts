@@ -3,7 +3,7 @@ import { missingRoots, protectedAcl, setAcls } from '../../kafka/metadata/znode-
 import { ZooKeeperClient } from '../../zookeeper/client/client.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool } from '../tool/tool.ts'
-import { zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 const about = "Sets the ACLs of Kafka's znodes, as a step on the way to a ZooKeeper whose clients log in, or back."
 

@@ -1,5 +1,5 @@
 /** The command line of `filebeat`. */
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 export const filebeatHelp = `Usage: filebeat [COMMAND] [OPTION]…
 

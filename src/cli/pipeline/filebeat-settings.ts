@@ -12,7 +12,7 @@ import {
   type SettingTree,
 } from '../../pipeline/shipper/settings.ts'
 import { decodeText } from '../../text/text-file.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 import type { FilebeatOptions } from './filebeat-options.ts'
 
 const unread = ['setup', 'monitoring', 'xpack', 'http', 'instrumentation']

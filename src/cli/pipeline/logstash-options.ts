@@ -1,6 +1,6 @@
 /** The options of `logstash` as a table, which parsing, the help and `logstash.yml` use. */
 import { nearest } from '../../text/near.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 interface Option {
   readonly short?: string

@@ -7,7 +7,7 @@ import type { PipelineSpec } from '../../pipeline/processor/pipelines.ts'
 import { bytesIn } from '../../pipeline/processor/settings.ts'
 import { decodeText } from '../../text/text-file.ts'
 import { knownSettings, type LogstashOption, type LogstashSettings } from './logstash-options.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 import { readYamlFile } from '../tool/yaml-file.ts'
 
 export interface LogstashPipeline extends PipelineSpec {

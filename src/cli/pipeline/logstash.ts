@@ -24,8 +24,8 @@ import { logstashHelp, parseLogstashOptions, type LogstashSettings } from './log
 import { dataFolder, pipelinesOf, settingsOf, textIn, textsIn, type LogstashPipeline } from './logstash-settings.ts'
 import { TimeZones } from '../../text/time-zones.ts'
 import { runAsProgram, versionText, type Tool, type ToolIo } from '../tool/tool.ts'
-import { UsageError } from '../tool/usage-error.ts'
-import { packageVersion } from '../tool/version.ts'
+import { UsageError } from '../../program/usage-error.ts'
+import { packageVersion } from '../../program/package.ts'
 
 /** The release whose behaviour this program has. Monitoring tools for Logstash check the number. */
 const logstashVersion = '8.19.20'

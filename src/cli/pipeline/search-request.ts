@@ -3,7 +3,7 @@ import type { Numeric } from '../../text/numbers.ts'
 import { readJson } from '../../text/json.ts'
 import type { ElasticClient } from '../../pipeline/elastic/client.ts'
 import { KqlSyntaxError, parseKql, type KqlField } from '../../search/query-strings/kql.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 /** Times in ms since 1970. */
 export interface Span {

@@ -4,8 +4,8 @@
  */
 import type { Host } from '../../host/host.ts'
 import { readIdentity, readTrusted } from '../../security/key-store.ts'
-import { propertiesOfFlags } from './jvm-variables.ts'
-import { UsageError } from './usage-error.ts'
+import { propertiesOfFlags } from '../../program/jvm-variables.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 /** `flags`: the texts of the variables with flags. A store is read when it is first needed, because it may be meant for JMX. */
 export function withDefaultStores(host: Host, flags: readonly (string | undefined)[]): Host {

@@ -1,8 +1,8 @@
 /** Explains a failed start in one sentence: what was asked, what was found and what to do. */
 import { AssertionError } from 'node:assert'
 import { ConfigError } from '../../kafka/config/refusal.ts'
-import { portHolderText } from './port-holder.ts'
-import { UsageError } from './usage-error.ts'
+import { portHolderText } from '../../program/port-holder.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 type SystemError = NodeJS.ErrnoException & { address?: string; port?: number }
 

@@ -1,11 +1,11 @@
 /** The folder for the logs of servers that run in the background. */
 import { accessSync, constants, mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { UsageError } from './usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
+import { packagePath } from '../../program/package.ts'
 
 /** `logs` next to `bin`, as for Apache's scripts. */
-const ownLogs = fileURLToPath(new URL('../../../logs', import.meta.url))
+const ownLogs = packagePath('logs')
 
 /**
  * The folder in the environment variable `variable`, or `logs` next to `bin`. If this user cannot write there, because the program belongs

@@ -4,7 +4,7 @@
  * npm and npx run a command through `sh -c` and send SIGTERM only to that shell. Many shells then end without passing it on, and the
  * command would keep its ports and folders. An npm that is killed leaves the shell running as well.
  */
-import { argumentsOf, isRunning, parentOf } from './processes.ts'
+import { argumentsOf, isRunning, parentOf } from '../../program/processes.ts'
 
 const pollMs = 250
 

@@ -1,7 +1,7 @@
 /** Sends a signal to servers, for both stop scripts. */
 import { constants } from 'node:os'
-import type { FoundProcess } from './processes.ts'
-import { UsageError } from './usage-error.ts'
+import type { FoundProcess } from '../../program/processes.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 /**
  * Sends the signal in the variable SIGNAL, which is a number or a name with or without `SIG`. The default is SIGTERM. Throws a UsageError

@@ -5,12 +5,12 @@ import { silentLogger } from '../../host/logger.ts'
 import { nodeHost } from '../../host/node.ts'
 import type { Host } from '../../host/host.ts'
 import { withDefaultStores } from './default-stores.ts'
-import { toolFlags } from './jvm-variables.ts'
+import { toolFlags } from '../../program/jvm-variables.ts'
 import { exitWhenWritten } from './exit.ts'
 import { endWithNpm } from './npm-shell.ts'
 import { helpText, OptionError, type OptionSpec } from './options.ts'
-import { UsageError } from './usage-error.ts'
-import { packageVersion } from './version.ts'
+import { UsageError } from '../../program/usage-error.ts'
+import { packageVersion } from '../../program/package.ts'
 
 export interface ToolIo {
   readonly host: Host

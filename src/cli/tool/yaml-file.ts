@@ -1,7 +1,7 @@
 /** Reads YAML files that people write. */
 import { parse } from 'yaml'
-import { readUserText } from './user-file.ts'
-import { UsageError } from './usage-error.ts'
+import { readUserText } from '../../program/user-file.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 /** Reads YAML as Logstash and Filebeat do: `yes` is true, and `${NAME}` or `${NAME:default}` is a variable of the environment. */
 export function readYamlFile(path: string): unknown {

@@ -1,5 +1,5 @@
 /** The process of `filebeat` or `logstash` that `ottla up --logs` supervises. Its messages go to a log file, which is rotated. */
-import { daemonChild } from '../tool/daemon.ts'
+import { daemonChild } from '../../program/daemon.ts'
 import { runTool, type Tool } from '../tool/tool.ts'
 
 const tools: Readonly<Record<string, () => Promise<Tool>>> = {

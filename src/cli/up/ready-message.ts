@@ -1,9 +1,9 @@
 /** The message that `ottla up` prints when all servers listen. */
 import { relative } from 'node:path'
-import { quoted } from '../tool/typed-command.ts'
-import type { Exposure } from './exposure.ts'
-import type { Protection } from './security-files.ts'
-import { bootstrapServers as serversOf, zookeeperConnect as connectOf, type ClusterRecord } from '../../cluster-layout.ts'
+import { quoted } from '../../program/typed-command.ts'
+import type { Exposure } from '../../local/exposure.ts'
+import type { Protection } from '../../local/security-files.ts'
+import { bootstrapServers as serversOf, zookeeperConnect as connectOf, type ClusterRecord } from '../../local/layout.ts'
 
 interface ReadyFacts {
   version: string

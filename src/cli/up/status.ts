@@ -6,11 +6,11 @@ import { OptionError, Options } from '../tool/options.ts'
 import { refuseCommandLine, type Tool } from '../tool/tool.ts'
 import { statusOptions } from './status-options.ts'
 import { statusText } from './status-text.ts'
-import { bootstrapServers, zookeeperConnect } from '../../cluster-layout.ts'
-import { clientFileIn, zookeeperLoginsIn } from './security-files.ts'
-import { readRecord } from './up-record.ts'
+import { bootstrapServers, zookeeperConnect } from '../../local/layout.ts'
+import { clientFileIn, zookeeperLoginsIn } from '../../local/security-files.ts'
+import { readRecord } from '../../local/record.ts'
 import { clientProperties, securityOf } from '../kafka/client-properties.ts'
-import { zooKeeperLogin, zooKeeperSecurity } from '../tool/zookeeper-security.ts'
+import { zooKeeperLogin, zooKeeperSecurity } from '../../program/zookeeper-security.ts'
 
 const defaults = { bootstrap: 'localhost:9092', zookeeper: '127.0.0.1:2181', brokerIds: [], withoutBrokers: false }
 

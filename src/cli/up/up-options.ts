@@ -1,8 +1,8 @@
 /** The options of `ottla up`, as a table for parsing, help and suggestions. */
 import { nearest } from '../../text/near.ts'
 import type { PropertyEntry } from '../../text/properties.ts'
-import { readOverride } from '../tool/properties.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { readOverride } from '../../program/properties.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 export interface UpOptions {
   dataDir: string

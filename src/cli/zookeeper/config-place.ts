@@ -1,9 +1,9 @@
 /** Where the scripts of ZooKeeper look for their configuration file. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { packagePath } from '../../program/package.ts'
 
-const base = fileURLToPath(new URL('../../..', import.meta.url))
+const base = packagePath('')
 const { env } = process
 
 /** The file of the command line, or ZOOCFGDIR/ZOOCFG. A name without a folder is first looked for in ZOOCFGDIR. */

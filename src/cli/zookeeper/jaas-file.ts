@@ -1,7 +1,7 @@
 /** Files for Java's authentication service (JAAS): sections with a name, and login modules in braces. */
 import type { PropertyEntry } from '../../text/properties.ts'
 import { loginPath } from '../../zookeeper/security/logins.ts'
-import { readUserText } from '../tool/user-file.ts'
+import { readUserText } from '../../program/user-file.ts'
 
 /**
  * Removes the property that names a JAAS file if that file has no section for a ZooKeeper server. Such a file, often for clients alone,

@@ -1,6 +1,6 @@
 /** Reads the JVM flags in SERVER_JVMFLAGS and the other variables that have a meaning for this server. */
 import type { PropertyEntry } from '../../text/properties.ts'
-import { jvmVariables } from '../tool/jvm-variables.ts'
+import { jvmVariables } from '../../program/jvm-variables.ts'
 
 /** Properties without the `zookeeper.` prefix. Apache's server does not read them from zoo.cfg, and this one does. */
 const withoutPrefix = /^(jute\.maxbuffer|readonlymode\.enabled|znode\.container\.\w+|java\.security\.auth\.login\.config)$/

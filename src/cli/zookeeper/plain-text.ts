@@ -1,7 +1,7 @@
 /** Prints a text file as UTF-8 with line feeds, for scripts that read settings from files saved on any system. */
 import { linesOfText } from '../../text/text-file.ts'
-import { UsageError } from '../tool/usage-error.ts'
-import { readUserText } from '../tool/user-file.ts'
+import { UsageError } from '../../program/usage-error.ts'
+import { readUserText } from '../../program/user-file.ts'
 
 try {
   const lines = linesOfText(readUserText(process.argv[2], { otherwise: 'latin1' }))

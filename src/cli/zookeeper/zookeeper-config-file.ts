@@ -7,8 +7,8 @@ import { settingOf } from '../../zookeeper/server/weakenings.ts'
 import { parseProperties } from '../../text/properties.ts'
 import { withoutIdleJaasFile } from './jaas-file.ts'
 import { propertiesOfFlags } from './jvm-flags.ts'
-import { readPropertiesText, shellWordNotice } from '../tool/properties.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { readPropertiesText, shellWordNotice } from '../../program/properties.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 function readText(file: string, say: (line: string) => void = () => {}): string {
   try {

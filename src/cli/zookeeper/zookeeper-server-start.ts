@@ -1,5 +1,5 @@
 /** The program behind zookeeper-server-start.sh. Other tools find a running server by this file's name. */
-import { runProgram } from '../tool/program.ts'
+import { runProgram } from '../../program/program.ts'
 import { tuneForServer } from '../tool/tuning.ts'
 
 tuneForServer()

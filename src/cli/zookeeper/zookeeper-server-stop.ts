@@ -1,8 +1,8 @@
 /** zookeeper-server-stop.sh: asks every ZooKeeper server of this user that the scripts here started to stop cleanly. */
 import { fail } from '../tool/failure.ts'
-import { processesRunning } from '../tool/processes.ts'
+import { processesRunning } from '../../program/processes.ts'
 import { signalServers } from '../tool/signal-servers.ts'
-import { UsageError } from '../tool/usage-error.ts'
+import { UsageError } from '../../program/usage-error.ts'
 
 const usage = `USAGE: zookeeper-server-stop.sh
 Stops every ZooKeeper server of this user that zookeeper-server-start.sh or zkServer.sh has started.

@@ -2,7 +2,7 @@
 import type { ZooKeeperClient } from '../../../zookeeper/client/client.ts'
 import type { Stat } from '../../../zookeeper/protocol/records.ts'
 import { parseProperties, type PropertyEntry } from '../../../text/properties.ts'
-import { readPropertiesFile } from '../../tool/properties.ts'
+import { readPropertiesFile } from '../../../program/properties.ts'
 import { CommandError, type Arguments } from './words.ts'
 
 export async function reconfigure(client: ZooKeeperClient, args: Arguments, usage: string): Promise<{ data: Buffer | null; stat: Stat }> {
