@@ -2,11 +2,7 @@
 import { nearest } from '../text/near.ts'
 import { fail } from './tool/failure.ts'
 import { commands, helpText } from './help.ts'
-import { endWithNpm } from './tool/npm-shell.ts'
-import { outliveReaders } from '../program/until-stopped.ts'
-import { parseUpOptions } from './up/up-options.ts'
-import { shapeOf } from '../local/shape.ts'
-import { tuneForBroker } from './tool/tuning.ts'
+import { up } from './up/up.ts'
 import { packageVersion } from '../program/package.ts'
 
 async function main([command, ...args]: readonly string[]): Promise<void> {
@@ -14,16 +10,7 @@ async function main([command, ...args]: readonly string[]): Promise<void> {
   if (command === 'version' || command === '--version') return void process.stdout.write(`${packageVersion()}\n`)
   if (command === 'up') {
     if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(helpText())
-    const options = parseUpOptions(args)
-    endWithNpm()
-    outliveReaders()
-    if (options.brokers === 0 && options.coordinators === 0) return (await import('../local/search-thread.ts')).upSearch(options)
-    const shape = shapeOf(options)
-    if (shape === undefined) {
-      tuneForBroker()
-      return (await import('../local/single.ts')).up(options)
-    }
-    return (await import('../local/cluster.ts')).upCluster(options, shape)
+    return void process.stdout.write(await up(args))
   }
   if (command === 'status') {
     if (args.includes('--help') || args.includes('-h')) return void process.stdout.write(helpText())

@@ -11,7 +11,6 @@ import { askWord } from '../zookeeper/client/four-letter-word.ts'
 import { portHolderText } from '../program/port-holder.ts'
 import { processesRunning } from '../program/processes.ts'
 import { exposureOf } from './exposure.ts'
-import { clusterReadyMessage } from '../cli/up/ready-message.ts'
 import type { RunningLogs } from './log-pipeline.ts'
 import { checkLogs } from './logs-option.ts'
 import type { RunningConsole } from './console-server.ts'
@@ -19,7 +18,7 @@ import { startUpConsole } from './up-console.ts'
 import { startSearch, type RunningSearch } from './search-thread.ts'
 import { protectionOf, writePrivate } from './security-files.ts'
 import { Supervisor } from './supervisor.ts'
-import { typedCommand } from '../program/typed-command.ts'
+import type { StartedCluster } from './started.ts'
 import { brokerVariables } from '../program/jvm-variables.ts'
 import { loginFlag } from '../program/zookeeper-security.ts'
 import { untilStopped } from '../program/until-stopped.ts'
@@ -32,7 +31,7 @@ import {
   type ClusterRecord,
   type ServerPlan,
 } from './layout.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { Surroundings, UpOptions } from './options.ts'
 import { readRecord, writeRecord } from './record.ts'
 import type { Shape } from './shape.ts'
 import { UsageError } from '../program/usage-error.ts'
@@ -53,8 +52,12 @@ const orphansMsMax = 30_000
 /** An election takes milliseconds, but the recovery of large logs takes longer. */
 const quorumMsMax = 60_000
 
-export async function upCluster(options: UpOptions, shape: Shape): Promise<void> {
-  const say = (line: string): void => void process.stdout.write(`${line}\n`)
+/** Undefined if a signal came during the start. */
+export async function startCluster(
+  options: UpOptions,
+  shape: Shape,
+  { say, pipelineScript }: Surroundings,
+): Promise<StartedCluster | undefined> {
   const dataDir = resolve(options.dataDir)
   if (shape.brokers === 0 && options.logs.length > 0)
     throw new UsageError('--logs needs a broker, which the lines go through. Start with --brokers 1')
@@ -147,6 +150,7 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
         bootstrapServers: bootstrapServers(record),
         searchUrl: search.url,
         restart: options.restart,
+        script: pipelineScript,
       })
     console = await startUpConsole(options, protection, {
       kafka: bootstrapServers(record) || undefined,
@@ -156,7 +160,7 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
       deadLetters: logs?.deadLetters,
     })
   } catch (error) {
-    if (isStopping) return
+    if (isStopping) return undefined
     await supervisor.stop([])
     throw new UsageError((error as Error).message, { cause: error })
   }
@@ -167,25 +171,20 @@ export async function upCluster(options: UpOptions, shape: Shape): Promise<void>
     { part: 'Search', address: search?.address, hasLogin: false },
     { part: 'Console', address: console?.address, hasLogin },
   ])
-  process.stdout.write(
-    clusterReadyMessage({
-      version: packageVersion(),
-      record,
-      search: search?.url,
-      console: console?.url,
-      logs: logs?.summary,
-      listen: coordinatorsListen,
-      protection,
-      exposure,
-      dataDir,
-      advertised:
-        layout.advertise && record.brokers.map((_, index) => `${layout.advertise!.host}:${layout.advertise!.port + index}`).join(','),
-      command: (name) => typedCommand(name),
-      seconds: process.uptime(),
-      processId: (name) => supervisor.find(name)?.processId,
-      restart: options.restart,
-    }),
-  )
+  return {
+    record,
+    search: search?.url,
+    console: console?.url,
+    logs: logs?.summary,
+    listen: coordinatorsListen,
+    protection,
+    exposure,
+    dataDir,
+    advertised:
+      layout.advertise && record.brokers.map((_, index) => `${layout.advertise!.host}:${layout.advertise!.port + index}`).join(','),
+    processId: (name) => supervisor.find(name)?.processId,
+    restart: options.restart,
+  }
 }
 
 function advertised({ advertise }: UpOptions): { host: string; port: number } | undefined {

@@ -8,13 +8,13 @@ import type { HttpCall, HttpReply } from '../host/http.ts'
 import { silentLogger } from '../host/logger.ts'
 import { nodeHttpClient } from '../host/node-http.ts'
 import { nodeHost } from '../host/node.ts'
-import { securityOf, type ClientProperties } from '../cli/kafka/client-properties.ts'
+import { clientSecurity } from '../program/client-security.ts'
 import { packagePath, packageVersion } from '../program/package.ts'
 import { zooKeeperLogin, zooKeeperSecurity } from '../program/zookeeper-security.ts'
 
 /** Functions cannot be sent to a thread, so it reads the settings of the clients itself. */
 export type ConsoleServers = Omit<Servers, 'security' | 'zookeeperSecurity'> & {
-  readonly clientProperties?: ClientProperties
+  readonly clientProperties?: ReadonlyMap<string, string>
   /** A JAAS file with the login at ZooKeeper. Default: the one that the environment names. */
   readonly zookeeperLogins?: string
 }
@@ -43,7 +43,7 @@ const console = new Console({
     name,
     servers: {
       ...servers,
-      security: securityOf(clientProperties, host),
+      security: clientSecurity(clientProperties, host),
       ...(servers.zookeeper !== undefined && {
         zookeeperSecurity: zookeeperLogins === undefined ? zooKeeperSecurity(host) : zooKeeperLogin(host, zookeeperLogins),
       }),

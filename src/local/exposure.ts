@@ -1,7 +1,7 @@
 /** Which servers of `ottla up` other machines can reach, for the message after the start. */
 import { isEveryInterface, isLoopback } from '../host/addresses.ts'
 import { nodeNetwork } from '../host/node-network.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { UpOptions } from './options.ts'
 
 type Part = 'Kafka' | 'ZooKeeper' | 'Search' | 'Console' | 'Metrics'
 /** A socket of a part that runs. `address` is what it listens on: a name, an address, or '' for every interface. */

@@ -1,7 +1,6 @@
 /** `ottla up --logs`: ships log files into the broker, and from there into the search server, with two supervised processes. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { nodeHttpClient } from '../host/node-http.ts'
 import { freePort } from '../host/ports.ts'
 import { absolute, filebeatYml, indexTemplate, logstashConf, logsTopic, retention, type LogPipelinePlaces } from './log-pipeline-files.ts'
@@ -23,9 +22,11 @@ interface LogsOptions {
   readonly bootstrapServers: string
   readonly searchUrl: string
   readonly restart: boolean
+  /** The program that runs `filebeat` or `logstash`, as its first argument says. */
+  readonly script: string
 }
 
-export async function startLogs({ logs, dataDir, bootstrapServers, searchUrl, restart }: LogsOptions): Promise<RunningLogs> {
+export async function startLogs({ logs, dataDir, bootstrapServers, searchUrl, restart, script }: LogsOptions): Promise<RunningLogs> {
   const folder = join(dataDir, 'pipeline')
   const places: LogPipelinePlaces = {
     files: logs.flatMap((path) =>
@@ -44,7 +45,6 @@ export async function startLogs({ logs, dataDir, bootstrapServers, searchUrl, re
   await putRetention(searchUrl)
   const apiPort = await freePort('127.0.0.1', new Set())
 
-  const script = fileURLToPath(new URL('./pipeline-process.js', import.meta.url))
   const process = (name: string, args: readonly string[]) => ({
     name,
     script,

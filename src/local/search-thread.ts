@@ -11,7 +11,8 @@ import { untilStopped } from '../program/until-stopped.ts'
 import { packagePath } from '../program/package.ts'
 import { exposureOf } from './exposure.ts'
 import type { SearchServerReport, SearchServerSettings } from './search-program.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { Surroundings, UpOptions } from './options.ts'
+import type { StartedSearch } from './started.ts'
 
 export interface RunningSearch {
   readonly url: string
@@ -25,6 +26,8 @@ const pauseMsMin = 100
 const restartsMax = 5
 /** A failure after this time of service is not related to the last one, and the count begins again. */
 const settledMs = 60_000
+
+const folderOf = ({ dataDir }: UpOptions): string => join(resolve(dataDir), 'search')
 
 interface Thread {
   readonly host: string
@@ -116,7 +119,7 @@ class KeptThread {
 export async function startSearch(options: UpOptions, onGivenUp = (): void => {}): Promise<RunningSearch | undefined> {
   if (options.searchPort === undefined) return undefined
   const settings: SearchServerSettings = {
-    folder: join(resolve(options.dataDir), 'search'),
+    folder: folderOf(options),
     host: options.host === '' ? '127.0.0.1' : options.host,
     port: options.searchPort,
     isVerbose: options.verbose,
@@ -132,7 +135,7 @@ export async function startSearch(options: UpOptions, onGivenUp = (): void => {}
 }
 
 /** `ottla up --brokers 0 --coordinators 0 --search-port N` starts only the search server. */
-export async function upSearch(options: UpOptions): Promise<void> {
+export async function startSearchAlone(options: UpOptions, { say }: Surroundings): Promise<StartedSearch> {
   if (options.secure) throw new UsageError('--secure protects brokers, and the search server has no logins yet. Leave it out')
   if (options.logs.length > 0)
     throw new UsageError('--logs needs a broker, which the lines go through. Leave out --brokers 0 --coordinators 0')
@@ -140,17 +143,6 @@ export async function upSearch(options: UpOptions): Promise<void> {
   if (!search) throw new UsageError('--brokers 0 --coordinators 0 starts nothing. Add --search-port N for a search server alone')
   const exposure = await exposureOf(options, [{ part: 'Search', address: search.address, hasLogin: false }])
   releaseFreeMemoryRegularly()
-  untilStopped(search, { say: (text) => void process.stdout.write(`${text}\n`) })
-  process.stdout.write(`Ottla ${packageVersion()} is ready after ${process.uptime().toFixed(2)} s.
-
-  Search     ${search.url}${exposure.note('Search')}
-  Data       ${join(resolve(options.dataDir), 'search')}
-${exposure.warning}
-To try it, in another terminal:
-
-  curl -H 'content-type: application/json' ${search.url}/hello/_doc -d '{"message": "Hello, world"}'
-  curl '${search.url}/hello/_search?q=world&pretty'
-
-Ctrl-C stops it cleanly.
-`)
+  untilStopped(search, { say })
+  return { url: search.url, folder: folderOf(options), exposure }
 }

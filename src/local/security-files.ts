@@ -14,7 +14,7 @@ import type { User } from '../console/logins.ts'
 import { readPropertiesFile } from '../program/properties.ts'
 import { UsageError } from '../program/usage-error.ts'
 import { readUserText } from '../program/user-file.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { UpOptions } from './options.ts'
 
 export interface Protection {
   /** Settings of every broker. */

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { brokerFolder, coordinatorFolder } from './layout.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { UpOptions } from './options.ts'
 import { readRecord } from './record.ts'
 import { UsageError } from '../program/usage-error.ts'
 

@@ -7,20 +7,18 @@ import { Ottla } from '../ottla.ts'
 import { tooFewFileDescriptors } from '../program/file-descriptors.ts'
 import { releaseFreeMemoryRegularly } from '../program/free-memory.ts'
 import { exposureOf, needsLogin } from './exposure.ts'
-import { readyMessage } from '../cli/up/ready-message.ts'
 import { protectionOf } from './security-files.ts'
 import type { RunningLogs } from './log-pipeline.ts'
 import { checkLogs, ownLogFile, wantsOwnLogs } from './logs-option.ts'
 import { startSearch } from './search-thread.ts'
 import { startUpConsole } from './up-console.ts'
 import { rotatingSink } from '../program/daemon.ts'
-import { typedCommand } from '../program/typed-command.ts'
 import { untilStopped } from '../program/until-stopped.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { Surroundings, UpOptions } from './options.ts'
 import { writeRecord } from './record.ts'
-import { packageVersion } from '../program/package.ts'
+import type { StartedSingle } from './started.ts'
 
-export async function up(options: UpOptions): Promise<void> {
+export async function startSingle(options: UpOptions, { say, pipelineScript: script }: Surroundings): Promise<StartedSingle> {
   const { clock } = nodeHost()
   const dataDir = resolve(options.dataDir)
   checkLogs(options.logs)
@@ -47,7 +45,7 @@ export async function up(options: UpOptions): Promise<void> {
   if (search && options.logs.length > 0) {
     const { startLogs } = await import('./log-pipeline.ts')
     const { bootstrapServers } = ottla
-    logs = await startLogs({ logs: options.logs, dataDir, bootstrapServers, searchUrl: search.url, restart: options.restart })
+    logs = await startLogs({ logs: options.logs, dataDir, bootstrapServers, searchUrl: search.url, restart: options.restart, script })
   }
   const console = await startUpConsole(options, protection, {
     kafka: ottla.bootstrapServers,
@@ -73,24 +71,7 @@ export async function up(options: UpOptions): Promise<void> {
     { part: 'Console', address: console?.address, hasLogin },
   ])
   releaseFreeMemoryRegularly()
-  // Set before the message is printed: its reader may send a signal at once.
-  untilStopped({ stop }, { say: (text) => void process.stdout.write(`${text}\n`) })
-  process.stdout.write(
-    readyMessage({
-      version: packageVersion(),
-      bootstrapServers: ottla.bootstrapServers,
-      zookeeperConnect: ottla.zookeeperConnect,
-      search: search?.url,
-      console: console?.url,
-      logs: logs?.summary,
-      protection,
-      exposure,
-      dataDir,
-      advertised: options.advertise,
-      command: (name) => typedCommand(name),
-      seconds: process.uptime(),
-    }),
-  )
+  untilStopped({ stop }, { say })
   // `ottla status` reads this file. A full disk is reported elsewhere.
   try {
     const [zookeeperPort, kafkaPort] = [ottla.zookeeperConnect, ottla.bootstrapServers].map((address) =>
@@ -105,6 +86,17 @@ export async function up(options: UpOptions): Promise<void> {
     logger.warn('ottla.json could not be written; `ottla status` will not find this start by its folder', {
       because: (error as Error).message,
     })
+  }
+  return {
+    bootstrapServers: ottla.bootstrapServers,
+    zookeeperConnect: ottla.zookeeperConnect,
+    search: search?.url,
+    console: console?.url,
+    logs: logs?.summary,
+    protection,
+    exposure,
+    dataDir,
+    advertised: options.advertise,
   }
 }
 

@@ -1,9 +1,9 @@
 /** The web console of `ottla up`. */
 import type { RunningConsole } from './console-server.ts'
 import type { ConsoleServers } from './console-thread.ts'
-import { clientProperties } from '../cli/kafka/client-properties.ts'
+import { readPropertiesFile, resolvedSettings } from '../program/properties.ts'
 import type { Protection } from './security-files.ts'
-import type { UpOptions } from '../cli/up/up-options.ts'
+import type { UpOptions } from './options.ts'
 
 /** Listens on loopback unless `--host` names an address. Protected brokers have a console with a login, as the administrator. */
 export async function startUpConsole(
@@ -19,7 +19,10 @@ export async function startUpConsole(
         name: 'ottla',
         servers: {
           ...servers,
-          ...(protection && { clientProperties: clientProperties(protection.clientFile), zookeeperLogins: protection.zookeeperLogins }),
+          ...(protection && {
+            clientProperties: resolvedSettings(readPropertiesFile(protection.clientFile)),
+            zookeeperLogins: protection.zookeeperLogins,
+          }),
         },
       },
     ],

@@ -11,7 +11,11 @@ export function quoted(word: string): string {
 /** The command for a script of `bin/`: its name if it is on the path, `npx` in a project that has the package, otherwise its path. */
 export function typedCommand(
   name: string,
-  { folder = process.cwd(), path = process.env['PATH'] ?? '', bin = packagePath('bin') }: { folder?: string; path?: string; bin?: string } = {},
+  {
+    folder = process.cwd(),
+    path = process.env['PATH'] ?? '',
+    bin = packagePath('bin'),
+  }: { folder?: string; path?: string; bin?: string } = {},
 ): string {
   const script = join(bin, name)
   const leadsHere = (candidate: string): boolean => {

@@ -11,7 +11,7 @@ const texts = readdirSync(source, { recursive: true, encoding: 'utf8' })
   // ottla.ts sets keys, and that does not count as reading.
   .filter((path) => path.endsWith('.ts') && path !== 'ottla.ts' && !tables.test(path.replaceAll('\\', '/')))
   .map((path) => ({
-    room: path.replaceAll('\\', '/').startsWith('kafka/config/') ? 'config' : path.startsWith('cli') ? 'cli' : 'other',
+    room: path.replaceAll('\\', '/').startsWith('kafka/config/') ? 'config' : /^(cli|program|local|deploy)\b/.test(path) ? 'cli' : 'other',
     text: readFileSync(join(source, path), 'utf8'),
   }))
 const read = (key: string, room?: string): boolean =>

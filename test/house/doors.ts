@@ -145,10 +145,27 @@ export const doors: readonly Door[] = [
 
   { room: 'console', may: ['kafka/admin', 'kafka/client', 'kafka/protocol', 'zookeeper/client', 'pipeline/elastic', 'security'] },
   {
+    room: 'program',
+    may: ['kafka/client', 'kafka/config', 'security', 'zookeeper/security'],
+    because: "it reads the settings of clients from users' files and from the variables of Apache's scripts",
+  },
+  { room: 'local/layout.ts', may: [], because: 'the library lays out its cluster with it, and the rest of `local` starts the library' },
+  {
+    room: 'local',
+    may: ['local/layout.ts', 'ottla.ts', 'program', 'console', 'search/api', 'search/indices', 'security', 'zookeeper/client'],
+  },
+  {
+    room: 'deploy',
+    may: ['program', 'kafka/admin', 'kafka/config', 'kafka/metadata', 'zookeeper/client', 'zookeeper/server'],
+    because: 'it checks settings as the servers would, and reads the state of a cluster from its znodes',
+  },
+  {
     room: 'cli',
     may: [
-      'ottla.ts',
-      'cluster-layout.ts',
+      'program',
+      'local',
+      'local/layout.ts',
+      'deploy',
       'kafka/admin',
       'kafka/client',
       'kafka/protocol',
@@ -168,8 +185,6 @@ export const doors: readonly Door[] = [
       'zookeeper/security',
       'pipeline/processor',
       'pipeline/shipper',
-      'search/api',
-      'search/indices',
       'search/query-strings',
       'pipeline/audit',
       'pipeline/elastic',
@@ -180,11 +195,10 @@ export const doors: readonly Door[] = [
   },
   { room: 'simulation', may: ['*'] },
   { room: 'ottla.ts', may: ['*'] },
-  { room: 'cluster-layout.ts', may: [] },
 ]
 
-/** Rooms that may use the clock, files and sockets directly: `host` implements them for all others, and tools are separate processes. */
-export const worldly: readonly string[] = ['host', 'cli']
+/** Rooms that may use the clock, files and sockets directly: `host` implements them for the servers, and the others make programs. */
+export const worldly: readonly string[] = ['host', 'program', 'local', 'deploy', 'cli']
 
 /** Files that only read facts about their own process. */
 export const aboutTheProcess: Readonly<Record<string, string>> = {
@@ -193,7 +207,7 @@ export const aboutTheProcess: Readonly<Record<string, string>> = {
 }
 
 /**
- * The functions of Node and of packages that other rooms than `host` and `cli` may use: pure ones, and the loading of optional native
+ * The functions of Node and of packages that the other rooms may use: pure ones, and the loading of optional native
  * libraries.
  */
 export const pureOfNode: Readonly<Record<string, readonly string[] | '*'>> = {

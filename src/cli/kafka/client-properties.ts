@@ -3,15 +3,11 @@
  * the others tune a Java client and are harmless here. Settings that protect or transform records and do not work are refused by name.
  */
 import type { Host } from '../../host/host.ts'
-import { securityFrom } from '../../kafka/client/client-settings.ts'
 import { LoginSettingError } from '../../kafka/client/login-setting-error.ts'
-import { readLoginFile } from '../../kafka/client/login-settings.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
-import { checkTokenUrls, loginFileIn } from '../../program/kafka-environment.ts'
-import { toolVariables } from '../../program/jvm-variables.ts'
+import { clientSecurity } from '../../program/client-security.ts'
 import { keyValues, OptionError, type Options } from '../tool/options.ts'
 import { readPropertiesFile, resolvedSettings } from '../../program/properties.ts'
-import { readUserBytes, readUserText } from '../../program/user-file.ts'
 
 export type ClientProperties = ReadonlyMap<string, string>
 
@@ -22,19 +18,11 @@ export function clientProperties(file: string | undefined, pairs: ReadonlyMap<st
   if (file !== undefined && entries.length === 0) process.stderr.write(`WARN ${file} holds no settings: the defaults apply\n`)
   return resolvedSettings([...entries, ...[...pairs].map(([key, value]) => ({ key, value }))])
 }
-/** How these settings protect connections. A login that they do not contain is read from the JAAS file in the JVM's flags. */
 export function securityOf(properties: ClientProperties, host: Host): ClientSecurity | undefined {
-  const path = loginFileIn(process.env, toolVariables)
-  checkTokenUrls(process.env, properties)
   try {
-    return securityFrom(properties, {
-      host,
-      file: () => (path === undefined ? undefined : readLoginFile(path, readUserText(path))),
-      readFile: readUserBytes,
-    })
+    return clientSecurity(properties, host)
   } catch (error) {
-    if (error instanceof LoginSettingError) throw new OptionError(error.message)
-    throw error
+    throw error instanceof LoginSettingError ? new OptionError(error.message) : error
   }
 }
 /** The settings of `--consumer.config` or `--producer.config`, with those of `--consumer-property` or `--producer-property` over them. */

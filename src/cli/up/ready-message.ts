@@ -1,28 +1,13 @@
 /** The message that `ottla up` prints when all servers listen. */
 import { relative } from 'node:path'
 import { quoted } from '../../program/typed-command.ts'
+import type { StartedCluster, StartedSearch, StartedSingle } from '../../local/started.ts'
 import type { Exposure } from '../../local/exposure.ts'
 import type { Protection } from '../../local/security-files.ts'
-import { bootstrapServers as serversOf, zookeeperConnect as connectOf, type ClusterRecord } from '../../local/layout.ts'
+import { bootstrapServers as serversOf, zookeeperConnect as connectOf } from '../../local/layout.ts'
 
-interface ReadyFacts {
+interface Program {
   version: string
-  /** Lists of HOST:PORT for clients. */
-  bootstrapServers: string
-  zookeeperConnect: string
-  /** The address of the search server, if there is one. */
-  search?: string | undefined
-  /** The address of the web console, if there is one. */
-  console?: string | undefined
-  /** The log files and their destinations, if there are any. */
-  logs?: string | undefined
-  /** Undefined if clients need no login. */
-  protection?: Protection | undefined
-  /** Undefined if everything listens on loopback. */
-  exposure?: Exposure
-  dataDir: string
-  /** The address that clients receive instead, if there is one. */
-  advertised: string | undefined
   /** Returns the command for a script of `bin/`. */
   command(name: string): string
   seconds: number
@@ -43,7 +28,7 @@ export function readyMessage({
   advertised,
   command,
   seconds,
-}: ReadyFacts): string {
+}: Program & StartedSingle): string {
   const kafka = `--bootstrap-server ${bootstrapServers}`
   const login = loginOption(protection)
   return `Ottla ${version} is ready after ${seconds.toFixed(2)} s.
@@ -76,7 +61,7 @@ const loginRow = (protection: Protection | undefined): string =>
     : ''
 
 /** Optional parts. */
-const optionalRows = ({ search, console, logs, exposure }: Pick<ClusterReadyFacts, 'search' | 'console' | 'logs' | 'exposure'>): string =>
+const optionalRows = ({ search, console, logs, exposure }: Pick<StartedCluster, 'search' | 'console' | 'logs' | 'exposure'>): string =>
   Object.entries({
     Search: search && search + exposure.note('Search'),
     Searchable: logs,
@@ -85,28 +70,10 @@ const optionalRows = ({ search, console, logs, exposure }: Pick<ClusterReadyFact
   })
     .map(([name, value]) => (value === undefined ? '' : `  ${name.padEnd(10)} ${value}\n`))
     .join('')
-function searchCommand(search: string | undefined, command: ReadyFacts['command']): string {
+function searchCommand(search: string | undefined, command: Program['command']): string {
   return `${command('ottla')} search error --last 1h${search === 'http://127.0.0.1:9200' ? '' : ` --url ${search}`}`
 }
 
-interface ClusterReadyFacts {
-  version: string
-  record: ClusterRecord
-  search?: string | undefined
-  console?: string | undefined
-  logs?: string | undefined
-  /** The address of the coordinators. Empty for every interface. */
-  listen: string
-  protection: Protection | undefined
-  exposure: Exposure
-  dataDir: string
-  advertised: string | undefined
-  command(name: string): string
-  seconds: number
-  /** The log files of brokers and coordinators, by the names of the servers. */
-  processId(name: string): number | undefined
-  restart: boolean
-}
 /** The text for a cluster of several processes. */
 export function clusterReadyMessage({
   version,
@@ -123,7 +90,7 @@ export function clusterReadyMessage({
   seconds,
   processId,
   restart,
-}: ClusterReadyFacts): string {
+}: Program & StartedCluster): string {
   const { brokers, coordinators } = record
   const connect = connectOf(record, listen)
   const servers = serversOf(record)
@@ -164,5 +131,21 @@ To try it, in another terminal:
 ${toTry.map((line) => `  ${line}`).join('\n')}
 ${protection ? sameWithApache : ''}
 ${restart ? 'A process that ends is started again. ' : ''}Ctrl-C stops ${brokers.length === 0 ? 'all' : 'all, the brokers first'}.
+`
+}
+
+/** The text for a search server alone. */
+export function searchReadyMessage({ version, seconds, url, folder, exposure }: Program & StartedSearch): string {
+  return `Ottla ${version} is ready after ${seconds.toFixed(2)} s.
+
+  Search     ${url}${exposure.note('Search')}
+  Data       ${folder}
+${exposure.warning}
+To try it, in another terminal:
+
+  curl -H 'content-type: application/json' ${url}/hello/_doc -d '{"message": "Hello, world"}'
+  curl '${url}/hello/_search?q=world&pretty'
+
+Ctrl-C stops it cleanly.
 `
 }
