@@ -4,7 +4,7 @@ import { ControllerContext } from '../../src/kafka/controller/controller-context
 import { ClassicGroup } from '../../src/kafka/groups/classic/classic-group.ts'
 import { GroupMachine } from '../../src/kafka/groups/group-machine.ts'
 import type { CommitInput, Input as GroupInput, Output as GroupOutput } from '../../src/kafka/groups/steps.ts'
-import { ControllerZooKeeper } from '../../src/kafka/metadata/controller-zookeeper.ts'
+import { ControllerZooKeeper } from '../../src/kafka/metadata/zookeeper/controller-zookeeper.ts'
 import { Partition, type AppendOptions, type PartitionState } from '../../src/kafka/replication/partition.ts'
 import { PartitionLeader, type Input, type Output } from '../../src/kafka/replication/partition-leader.ts'
 import { ReplicaManager } from '../../src/kafka/replication/replica-manager.ts'

@@ -1,7 +1,7 @@
 /** kafka-acls.sh lists, adds and removes ACLs of a cluster whose brokers have an authorizer. */
 import { AclsInZooKeeper } from '../../kafka/broker/acls-in-zookeeper.ts'
 import type { KafkaClient } from '../../kafka/client/client.ts'
-import { protectedAcl } from '../../kafka/metadata/znode-acls.ts'
+import { protectedAcl } from '../../kafka/metadata/zookeeper/znode-acls.ts'
 import {
   clusterName,
   nameIn,

@@ -1,5 +1,5 @@
 /** zookeeper-security-migration.sh protects the znodes of a cluster with ACLs, or opens them again. */
-import { missingRoots, protectedAcl, setAcls } from '../../kafka/metadata/znode-acls.ts'
+import { missingRoots, protectedAcl, setAcls } from '../../kafka/metadata/zookeeper/znode-acls.ts'
 import { ZooKeeperClient } from '../../zookeeper/client/client.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool } from '../tool/tool.ts'

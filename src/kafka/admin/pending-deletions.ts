@@ -1,7 +1,7 @@
 /** Topics that are marked for deletion and still exist. Only ZooKeeper has them: brokers no longer show them. */
-import { decodeTopic } from '../metadata/topic-znode.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
-import { paths } from '../metadata/znode-paths.ts'
+import { decodeTopic } from '../metadata/zookeeper/topic-znode.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import { paths } from '../metadata/zookeeper/znode-paths.ts'
 import type { ZooKeeperClient } from '../../zookeeper/client/client.ts'
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
 

@@ -1,5 +1,5 @@
 /** The answers to the requests about ACLs, from the ACLs of the cluster. `authorizer` is undefined in a cluster without one. */
-import type { Acl } from '../metadata/acl-znodes.ts'
+import type { Acl } from '../metadata/zookeeper/acl-znodes.ts'
 import type { RequestOf } from '../protocol/api.ts'
 import type { CreateAcls } from '../protocol/create-acls.ts'
 import type { DeleteAcls } from '../protocol/delete-acls.ts'

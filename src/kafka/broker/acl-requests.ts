@@ -1,6 +1,6 @@
 /** ACLs and filters in requests: numbers instead of names. */
-import type { Acl, AclPattern, AclResource } from '../metadata/acl-znodes.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
+import type { Acl, AclPattern, AclResource } from '../metadata/zookeeper/acl-znodes.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 import {
   clusterName,
   nameIn,

@@ -1,8 +1,8 @@
 /** Answers the requests about ACLs without a broker: the first ACLs are needed before the first broker starts. */
 import type { Host } from '../../host/host.ts'
 import { parseBrokerConfig } from '../config/broker-settings.ts'
-import { KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
-import type { ZooKeeperSessionOptions } from '../metadata/zookeeper-sessions.ts'
+import { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import type { ZooKeeperSessionOptions } from '../metadata/zookeeper/zookeeper-sessions.ts'
 import { Authorizer } from '../security/authorizer.ts'
 import { addAcls, findAcls, removeAcls } from './acl-answers.ts'
 

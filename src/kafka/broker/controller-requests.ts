@@ -1,6 +1,6 @@
 /** Handles LeaderAndIsr, StopReplica and UpdateMetadata, whether the controller is in this process or sends them over a connection. */
 import { uuidZero } from '../../wire/schema.ts'
-import { securityProtocols } from '../metadata/broker-znode.ts'
+import { securityProtocols } from '../metadata/zookeeper/broker-znode.ts'
 import { isPartitionIndex } from '../protocol/topic-names.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { RequestOf, ResponseTo } from '../protocol/api.ts'

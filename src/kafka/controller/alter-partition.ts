@@ -1,7 +1,7 @@
 /** AlterPartition: a leader proposes another ISR. */
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
-import type { StateWrite } from '../metadata/controller-zookeeper.ts'
-import { recoveryStates, type PartitionState } from '../metadata/partition-state-znode.ts'
+import type { StateWrite } from '../metadata/zookeeper/controller-zookeeper.ts'
+import { recoveryStates, type PartitionState } from '../metadata/zookeeper/partition-state-znode.ts'
 import type { RequestOf, ResponseTo } from '../protocol/api.ts'
 import { AlterPartition } from '../protocol/alter-partition.ts'
 import { errors } from '../protocol/errors.ts'

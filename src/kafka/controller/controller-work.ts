@@ -1,10 +1,10 @@
 /** The state and services of one controllership, for the state machines of this room. */
 import type { Logger } from '../../host/host.ts'
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
-import type { ControllerZooKeeper, StateWrite, StateWritten } from '../metadata/controller-zookeeper.ts'
-import type { KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
-import type { PartitionState } from '../metadata/partition-state-znode.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
+import type { ControllerZooKeeper, StateWrite, StateWritten } from '../metadata/zookeeper/controller-zookeeper.ts'
+import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import type { PartitionState } from '../metadata/zookeeper/partition-state-znode.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 import type { ControllerContext, PartitionContext } from './controller-context.ts'
 import type { RequestBatch } from './request-batch.ts'
 

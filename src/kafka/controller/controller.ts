@@ -1,9 +1,9 @@
 /** The controller of a cluster: wins the election in ZooKeeper and answers requests. `Controllership` does the governing. See README.md. */
 import type { Host, Logger, Timer } from '../../host/host.ts'
 import { interBrokerProtocol } from '../config/protocol-version.ts'
-import { ControllerMovedError, ControllerZooKeeper } from '../metadata/controller-zookeeper.ts'
-import type { ControllerOwner } from '../metadata/kafka-zookeeper.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
+import { ControllerMovedError, ControllerZooKeeper } from '../metadata/zookeeper/controller-zookeeper.ts'
+import type { ControllerOwner } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 import type { AllocateProducerIds } from '../protocol/allocate-producer-ids.ts'
 import type { AlterPartition } from '../protocol/alter-partition.ts'
 import type { RequestOf, ResponseTo } from '../protocol/api.ts'

@@ -1,7 +1,7 @@
 /** The states of partitions and their transitions (`ZkPartitionStateMachine`). */
-import type { StateWrite } from '../metadata/controller-zookeeper.ts'
-import { noLeader, recoveryStates } from '../metadata/partition-state-znode.ts'
-import { targetOf } from '../metadata/topic-znode.ts'
+import type { StateWrite } from '../metadata/zookeeper/controller-zookeeper.ts'
+import { noLeader, recoveryStates } from '../metadata/zookeeper/partition-state-znode.ts'
+import { targetOf } from '../metadata/zookeeper/topic-znode.ts'
 import type { ControllerContext, PartitionContext, PartitionPhase } from './controller-context.ts'
 import { changeStates, readState, type ControllerWork, type LeaderChange } from './controller-work.ts'
 import {

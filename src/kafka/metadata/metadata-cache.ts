@@ -3,7 +3,7 @@ import type { Timers } from '../../host/host.ts'
 import { uuidZero } from '../../wire/schema.ts'
 import type { RequestOf } from '../protocol/api.ts'
 import type { UpdateMetadata } from '../protocol/update-metadata.ts'
-import { leaderDuringDelete } from './partition-state-znode.ts'
+import { leaderDuringDelete } from './zookeeper/partition-state-znode.ts'
 
 interface BrokerView {
   readonly id: number

@@ -2,9 +2,9 @@
 import type { Host, Logger } from '../../host/host.ts'
 import { Seldom } from '../../host/seldom.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
-import type { KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
+import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
 import type { Operation, ResourceType } from '../protocol/acls.ts'
-import { AclStore } from './acl-store.ts'
+import { AclStore } from '../metadata/zookeeper/zookeeper-acls.ts'
 import { Acls, type AclClient } from './acls.ts'
 
 export class Authorizer {

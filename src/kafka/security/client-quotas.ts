@@ -1,7 +1,7 @@
 /** Quotas of users and client ids: which one applies to a client, and how long the client has to wait when it exceeds it. */
 import type { Clock, Logger } from '../../host/host.ts'
-import { defaultEntity } from '../metadata/config-znodes.ts'
-import { sanitize, type ConfigType } from '../metadata/znode-paths.ts'
+import { defaultEntity } from '../metadata/zookeeper/config-znodes.ts'
+import { sanitize, type ConfigType } from '../metadata/zookeeper/znode-paths.ts'
 import { Rate, type RateWindow } from './rate.ts'
 
 export const quotaKinds = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'] as const

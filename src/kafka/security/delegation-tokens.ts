@@ -14,12 +14,12 @@ import {
 } from '../../security/scram.ts'
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
 import type { BrokerConfig } from '../config/broker-configs.ts'
-import type { KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
-import { Notifications } from '../metadata/notifications.ts'
-import { decodeToken, encodeToken, type TokenFacts } from '../metadata/token-znodes.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
-import { paths } from '../metadata/znode-paths.ts'
-import { makePath } from '../metadata/zookeeper-sessions.ts'
+import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { Notifications } from '../metadata/zookeeper/notifications.ts'
+import { decodeToken, encodeToken, type TokenFacts } from '../metadata/zookeeper/token-znodes.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import { paths } from '../metadata/zookeeper/znode-paths.ts'
+import { makePath } from '../metadata/zookeeper/zookeeper-sessions.ts'
 import { errors } from '../protocol/errors.ts'
 
 interface DelegationToken extends TokenFacts {

@@ -1,9 +1,9 @@
 /** SCRAM credentials of users. ZooKeeper has them in the same znode as the user's quotas, and all brokers of the cluster share them. */
 import type { Logger } from '../../host/host.ts'
 import { decodeCredential, scramMechanisms, type ScramCredential, type ScramMechanism } from '../../security/scram.ts'
-import type { KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
-import { sanitize } from '../metadata/znode-paths.ts'
+import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import { sanitize } from '../metadata/zookeeper/znode-paths.ts'
 
 export class ScramCredentials {
   readonly #zookeeper: Pick<KafkaZooKeeper, 'entityConfigs'>

@@ -3,8 +3,8 @@ import type { Logger, Random } from '../../host/host.ts'
 import { decodePassword, encodePassword, PasswordEncoderError } from '../../security/password-encoder.ts'
 import type { BrokerConfig } from '../config/broker-configs.ts'
 import { isPassword } from '../config/broker-settings.ts'
-import { MigrationError, type KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
+import { MigrationError, type KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 
 type Entries = Readonly<Record<string, string>>
 type Encoding = Pick<

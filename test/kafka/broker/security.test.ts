@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { silentLogger } from '../../../src/host/logger.ts'
 import { nodeHost } from '../../../src/host/node.ts'
-import { KafkaZooKeeper } from '../../../src/kafka/metadata/kafka-zookeeper.ts'
+import { KafkaZooKeeper } from '../../../src/kafka/metadata/zookeeper/kafka-zookeeper.ts'
 import { AlterClientQuotas } from '../../../src/kafka/protocol/alter-client-quotas.ts'
 import { AlterUserScramCredentials } from '../../../src/kafka/protocol/alter-user-scram-credentials.ts'
 import { CreateAcls } from '../../../src/kafka/protocol/create-acls.ts'

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest'
-import { NoControllerError } from '../../../src/kafka/metadata/kafka-zookeeper.ts'
+import { NoControllerError } from '../../../src/kafka/metadata/zookeeper/kafka-zookeeper.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
-import { assigned } from '../../../src/kafka/metadata/topic-znode.ts'
-import { paths } from '../../../src/kafka/metadata/znode-paths.ts'
+import { assigned } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { paths } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 import { eventually } from '../../zookeeper/client/service.ts'
 import { TestCluster, type TestMember } from './cluster.ts'
 

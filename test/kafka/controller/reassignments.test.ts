@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest'
-import { assigned, movedTo, originOf, targetOf, type Assignment } from '../../../src/kafka/metadata/topic-znode.ts'
-import { paths } from '../../../src/kafka/metadata/znode-paths.ts'
+import { assigned, movedTo, originOf, targetOf, type Assignment } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { paths } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
 import type { RequestOf } from '../../../src/kafka/protocol/api.ts'
 import type { LeaderAndIsr } from '../../../src/kafka/protocol/leader-and-isr.ts'

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { decodeBroker, encodeBroker } from '../../../src/kafka/metadata/broker-znode.ts'
+import { decodeBroker, encodeBroker } from '../../../src/kafka/metadata/zookeeper/broker-znode.ts'
 import {
   decodeClusterId,
   decodeController,
@@ -14,16 +14,16 @@ import {
   encodeLogDirEvent,
   encodePartitions,
   encodeProducerIds,
-} from '../../../src/kafka/metadata/cluster-znodes.ts'
+} from '../../../src/kafka/metadata/zookeeper/cluster-znodes.ts'
 import {
   decodeConfigChange,
   decodeEntityConfig,
   encodeConfigChange,
   encodeEntityConfig,
-} from '../../../src/kafka/metadata/config-znodes.ts'
-import { decodePartitionState, encodePartitionState } from '../../../src/kafka/metadata/partition-state-znode.ts'
-import { decodeTopic, encodeTopic } from '../../../src/kafka/metadata/topic-znode.ts'
-import { desanitize, sanitize, sequenceOf } from '../../../src/kafka/metadata/znode-paths.ts'
+} from '../../../src/kafka/metadata/zookeeper/config-znodes.ts'
+import { decodePartitionState, encodePartitionState } from '../../../src/kafka/metadata/zookeeper/partition-state-znode.ts'
+import { decodeTopic, encodeTopic } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { desanitize, sanitize, sequenceOf } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 
 // From the tree of an Apache Kafka 3.9.1 cluster of three brokers on Apache ZooKeeper 3.8.4; one node of each kind.
 const recorded = `

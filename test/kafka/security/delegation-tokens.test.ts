@@ -10,7 +10,7 @@ import { CreateDelegationToken } from '../../../src/kafka/protocol/create-delega
 import { DescribeDelegationToken } from '../../../src/kafka/protocol/describe-delegation-token.ts'
 import { ExpireDelegationToken } from '../../../src/kafka/protocol/expire-delegation-token.ts'
 import { RenewDelegationToken } from '../../../src/kafka/protocol/renew-delegation-token.ts'
-import { decodeToken, encodeToken } from '../../../src/kafka/metadata/token-znodes.ts'
+import { decodeToken, encodeToken } from '../../../src/kafka/metadata/zookeeper/token-znodes.ts'
 import { OttlaCluster } from '../../../src/ottla.ts'
 import { kafkaDelegationTokens } from '../../../src/cli/kafka/kafka-delegation-tokens.ts'
 import { runTool } from '../../cli/tool-run.ts'

@@ -2,7 +2,7 @@
  * AlterUserScramCredentials: the controller stores and removes credentials. All changes of a user are made, or none.
  */
 import { credentialOf, encodeCredential, iterationsMin, scramMechanisms as mechanisms } from '../../../security/scram.ts'
-import { sanitize } from '../../metadata/znode-paths.ts'
+import { sanitize } from '../../metadata/zookeeper/znode-paths.ts'
 import { AlterUserScramCredentials, type AlterUserScramCredentialsRequest } from '../../protocol/alter-user-scram-credentials.ts'
 import { errors, type KafkaError } from '../../protocol/errors.ts'
 import { notWritten } from '../config-resources.ts'

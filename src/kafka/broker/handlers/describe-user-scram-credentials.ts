@@ -1,8 +1,8 @@
 /** DescribeUserScramCredentials: mechanisms and iterations, never keys. A request without names returns all users with credentials. */
 import { decodeCredential, scramMechanisms } from '../../../security/scram.ts'
-import { defaultEntity } from '../../metadata/config-znodes.ts'
-import { ZnodeError } from '../../metadata/znode-json.ts'
-import { desanitize, sanitize } from '../../metadata/znode-paths.ts'
+import { defaultEntity } from '../../metadata/zookeeper/config-znodes.ts'
+import { ZnodeError } from '../../metadata/zookeeper/znode-json.ts'
+import { desanitize, sanitize } from '../../metadata/zookeeper/znode-paths.ts'
 import { DescribeUserScramCredentials, type DescribeUserScramCredentialsResponse } from '../../protocol/describe-user-scram-credentials.ts'
 import { errors, type KafkaError } from '../../protocol/errors.ts'
 import { handler } from '../handler.ts'

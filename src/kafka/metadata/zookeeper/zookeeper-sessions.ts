@@ -1,8 +1,8 @@
 /** Sessions with ZooKeeper: a new one replaces an expired one, and operations are repeated after a lost connection. */
-import type { Host, Logger } from '../../host/host.ts'
-import type { ClientSecurity } from '../../security/client-security.ts'
-import { ZooKeeperClient, type Acl } from '../../zookeeper/client/client.ts'
-import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import type { Host, Logger } from '../../../host/host.ts'
+import type { ClientSecurity } from '../../../security/client-security.ts'
+import { ZooKeeperClient, type Acl } from '../../../zookeeper/client/client.ts'
+import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import { requestSizeMax } from './znode-json.ts'
 
 export interface ZooKeeperSessionOptions {

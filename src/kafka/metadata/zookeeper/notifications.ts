@@ -6,8 +6,8 @@
  * New notifications are recognized by the zxid of their creation. Apache's brokers compare the numbers in the names instead. They miss
  * changes after the path was deleted, which resets the numbers, or after a notification with a high number was created by hand.
  */
-import type { Host, Logger } from '../../host/host.ts'
-import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import type { Host, Logger } from '../../../host/host.ts'
+import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { sequenceOf } from './znode-paths.ts'
 

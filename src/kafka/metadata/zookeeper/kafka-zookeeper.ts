@@ -2,10 +2,10 @@
  * Typed access to Kafka's znodes for brokers and tools. Operations are repeated after a lost connection. The controller's writes are in
  * controller-zookeeper.ts.
  */
-import { uuidZero } from '../../wire/schema.ts'
-import type { Host, Logger } from '../../host/host.ts'
-import type { ZooKeeperClient, Watcher } from '../../zookeeper/client/client.ts'
-import { isZooKeeperError, ZooKeeperError } from '../../zookeeper/client/errors.ts'
+import { uuidZero } from '../../../wire/schema.ts'
+import type { Host, Logger } from '../../../host/host.ts'
+import type { ZooKeeperClient, Watcher } from '../../../zookeeper/client/client.ts'
+import { isZooKeeperError, ZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import { decodeBroker, type BrokerRegistration } from './broker-znode.ts'
 import {
   decodeClusterId,
@@ -18,7 +18,7 @@ import {
 } from './cluster-znodes.ts'
 import { decodeEntityConfig, encodeConfigChange, encodeEntityConfig, type ConfigChange, type ConfigOverrides } from './config-znodes.ts'
 import { decodePartitionState, type PartitionState } from './partition-state-znode.ts'
-import { topicNameFault } from '../protocol/topic-names.ts'
+import { topicNameFault } from '../../protocol/topic-names.ts'
 import { decodeTopic, encodeTopic, type TopicAssignment } from './topic-znode.ts'
 import { ZnodeError } from './znode-json.ts'
 import { paths, persistentPaths, type ConfigType } from './znode-paths.ts'

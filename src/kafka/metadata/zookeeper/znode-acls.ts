@@ -1,6 +1,6 @@
 /** The ACLs of Kafka's znodes, as Apache's broker sets them with `zookeeper.set.acl=true`. */
-import type { Acl, ZooKeeperClient } from '../../zookeeper/client/client.ts'
-import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import type { Acl, ZooKeeperClient } from '../../../zookeeper/client/client.ts'
+import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import { paths } from './znode-paths.ts'
 import { makePath } from './zookeeper-sessions.ts'
 

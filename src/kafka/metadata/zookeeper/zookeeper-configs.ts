@@ -1,5 +1,5 @@
 /** Follows `/config/changes`. Each notification reloads the configuration of its entity and passes it on. */
-import type { Host, Logger } from '../../host/host.ts'
+import type { Host, Logger } from '../../../host/host.ts'
 import { decodeConfigChange, type ConfigChange } from './config-znodes.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { Notifications } from './notifications.ts'

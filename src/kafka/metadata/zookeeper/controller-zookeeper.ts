@@ -1,6 +1,6 @@
 /** The controller's election and its writes, which ZooKeeper refuses after another controller was elected. */
-import type { MultiOp, MultiOutcome } from '../../zookeeper/client/client.ts'
-import { isZooKeeperError, MultiError, type ZooKeeperError } from '../../zookeeper/client/errors.ts'
+import type { MultiOp, MultiOutcome } from '../../../zookeeper/client/client.ts'
+import { isZooKeeperError, MultiError, type ZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import {
   decodeControllerEpoch,
   decodeLogDirEvent,
@@ -17,7 +17,7 @@ import { encodePartitionState, type PartitionState } from './partition-state-zno
 import { decodeTopic, encodeTopic, type TopicAssignment } from './topic-znode.ts'
 import { ZnodeError } from './znode-json.ts'
 import { paths } from './znode-paths.ts'
-import type { Watcher } from '../../zookeeper/client/client.ts'
+import type { Watcher } from '../../../zookeeper/client/client.ts'
 
 /** Another broker was elected meanwhile. Nothing was written. */
 export class ControllerMovedError extends Error {

@@ -1,5 +1,5 @@
 /** The znodes of ACLs: one for each resource, and the notifications about their changes. */
-import { operations, resourceTypes, type Operation, type ResourceType } from '../protocol/acls.ts'
+import { operations, resourceTypes, type Operation, type ResourceType } from '../../protocol/acls.ts'
 import { asInteger, asList, asObject, asText, encodeZnode, parseZnode, ZnodeError } from './znode-json.ts'
 import { paths } from './znode-paths.ts'
 

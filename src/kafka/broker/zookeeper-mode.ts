@@ -2,8 +2,8 @@
 import type { Host } from '../../host/host.ts'
 import { clientSecurityFrom, type ClientProperties } from '../../zookeeper/security/client-settings.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
-import { protectedAcl } from '../metadata/znode-acls.ts'
-import type { ZooKeeperSessionOptions } from '../metadata/zookeeper-sessions.ts'
+import { protectedAcl } from '../metadata/zookeeper/znode-acls.ts'
+import type { ZooKeeperSessionOptions } from '../metadata/zookeeper/zookeeper-sessions.ts'
 
 interface ConnectionSources {
   readonly settings: BrokerSettings

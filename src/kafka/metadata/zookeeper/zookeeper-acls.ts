@@ -1,6 +1,6 @@
 /** The ACLs of the cluster in ZooKeeper, which all brokers share. */
-import type { Host, Logger } from '../../host/host.ts'
-import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import type { Host, Logger } from '../../../host/host.ts'
+import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import {
   aclPath,
   aclPatterns,
@@ -13,13 +13,13 @@ import {
   type Acl,
   type AclPattern,
   type AclResource,
-} from '../metadata/acl-znodes.ts'
-import type { KafkaZooKeeper } from '../metadata/kafka-zookeeper.ts'
-import { Notifications } from '../metadata/notifications.ts'
-import { ZnodeError } from '../metadata/znode-json.ts'
-import { paths } from '../metadata/znode-paths.ts'
-import { makePath } from '../metadata/zookeeper-sessions.ts'
-import type { Acls } from './acls.ts'
+} from './acl-znodes.ts'
+import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
+import { Notifications } from './notifications.ts'
+import { ZnodeError } from './znode-json.ts'
+import { paths } from './znode-paths.ts'
+import { makePath } from './zookeeper-sessions.ts'
+import type { Acls } from '../../security/acls.ts'
 
 /** Other brokers may change the same znode at the same time. */
 const conflictsMax = 10

@@ -1,6 +1,6 @@
 /** `/brokers/topics/<topic>`: id and assignment. The fields that are present count, not the version. Version 3 is written. */
 import { paths } from './znode-paths.ts'
-import { isPartitionIndex } from '../protocol/topic-names.ts'
+import { isPartitionIndex } from '../../protocol/topic-names.ts'
 import { asIntegers, asObject, asUuid, encodeZnode, parseZnode, requestSizeMax, ZnodeError, type Json } from './znode-json.ts'
 
 /**

@@ -5,9 +5,9 @@
  * password of each session are in a file (mode 0600) in a log directory, which only one process can lock. The next start takes that session
  * over, closes it and registers again. A copy of the directory proves nothing, because the file contains the identity of its directory.
  */
-import type { Host, Logger, Timer } from '../../host/host.ts'
-import { ZooKeeperClient } from '../../zookeeper/client/client.ts'
-import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import type { Host, Logger, Timer } from '../../../host/host.ts'
+import { ZooKeeperClient } from '../../../zookeeper/client/client.ts'
+import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import { encodeBroker, type BrokerRegistration } from './broker-znode.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { paths } from './znode-paths.ts'
