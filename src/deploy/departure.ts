@@ -1,7 +1,8 @@
 /** Moves the replicas of a broker to the others, so that it can leave the cluster. */
 import { encodeReassignment, type WantedReplicas } from '../kafka/metadata/zookeeper/cluster-znodes.ts'
 import { decodeBroker } from '../kafka/metadata/zookeeper/broker-znode.ts'
-import { decodeTopic, isReassigning, targetOf } from '../kafka/metadata/zookeeper/topic-znode.ts'
+import { isReassigning, targetOf } from '../kafka/metadata/topic-store.ts'
+import { decodeTopic } from '../kafka/metadata/zookeeper/topic-znode.ts'
 import { paths } from '../kafka/metadata/zookeeper/znode-paths.ts'
 import type { ZooKeeperClient } from '../zookeeper/client/client.ts'
 import { isZooKeeperError } from '../zookeeper/client/errors.ts'

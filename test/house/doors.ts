@@ -1,6 +1,6 @@
 /**
- * Which room may import which. A room's own files and subfolders are always allowed. `wire`, `text` and the interfaces of `host` are open
- * to every room, `kafka/protocol` and `kafka/config` to every room below `kafka`.
+ * Which room may import which. A room's own files and subfolders are allowed, unless they are rooms themselves. `wire`, `text` and the
+ * interfaces of `host` are open to every room, `kafka/protocol` and `kafka/config` to every room below `kafka`.
  */
 export interface Door {
   room: string
@@ -31,11 +31,12 @@ export const doors: readonly Door[] = [
   { room: 'kafka/config', may: [] },
   { room: 'kafka/records', may: [] },
   { room: 'kafka/log', may: ['kafka/records'] },
-  { room: 'kafka/metadata', may: ['zookeeper/client', 'security'] },
+  { room: 'kafka/metadata', may: [] },
+  { room: 'kafka/metadata/zookeeper', may: ['kafka/metadata', 'zookeeper/client', 'security'] },
   {
     room: 'kafka/controller',
-    may: ['kafka/metadata', 'kafka/client', 'zookeeper/client'],
-    because: 'it reacts to the same errors and watches of ZooKeeper as metadata, which hands them through',
+    may: ['kafka/metadata', 'kafka/metadata/zookeeper', 'kafka/client', 'zookeeper/client'],
+    because: 'it is elected in ZooKeeper, and watches the znodes',
   },
   {
     room: 'kafka/replication',
@@ -48,8 +49,8 @@ export const doors: readonly Door[] = [
   { room: 'kafka/history', may: [] },
   {
     room: 'kafka/security',
-    may: ['kafka/metadata', 'kafka/client', 'security', 'zookeeper/client'],
-    because: 'a broker logs in to the others as a client does, and brokers change the ACLs in ZooKeeper at the same time',
+    may: ['kafka/metadata', 'kafka/client', 'security'],
+    because: 'a broker logs in to the others as a client does',
   },
   {
     room: 'kafka/broker',
@@ -67,10 +68,13 @@ export const doors: readonly Door[] = [
       'kafka/security',
       'kafka/client',
       'security',
-      'zookeeper/client',
-      'zookeeper/security',
+      'kafka/broker/zookeeper-mode.ts',
     ],
-    because: 'it opens the connection to ZooKeeper that metadata and controller share',
+  },
+  {
+    room: 'kafka/broker/zookeeper-mode.ts',
+    may: ['kafka/metadata', 'kafka/metadata/zookeeper', 'kafka/controller', 'zookeeper/security'],
+    because: 'the one place that chooses how the stores are implemented',
   },
   { room: 'kafka/client', may: ['security', 'kafka/records'], because: 'a producer makes batches, and a consumer reads them' },
 
@@ -91,7 +95,7 @@ export const doors: readonly Door[] = [
   },
   {
     room: 'kafka/admin',
-    may: ['kafka/client', 'kafka/history', 'kafka/metadata', 'zookeeper/client', 'security'],
+    may: ['kafka/client', 'kafka/history', 'kafka/metadata', 'kafka/metadata/zookeeper', 'zookeeper/client', 'security'],
     because: 'what brokers cannot show, such as a deletion that is stuck, is in their znodes',
   },
 
@@ -156,7 +160,7 @@ export const doors: readonly Door[] = [
   },
   {
     room: 'deploy',
-    may: ['program', 'kafka/admin', 'kafka/config', 'kafka/metadata', 'zookeeper/client', 'zookeeper/server'],
+    may: ['program', 'kafka/admin', 'kafka/config', 'kafka/metadata', 'kafka/metadata/zookeeper', 'zookeeper/client', 'zookeeper/server'],
     because: 'it checks settings as the servers would, and reads the state of a cluster from its znodes',
   },
   {
@@ -176,6 +180,7 @@ export const doors: readonly Door[] = [
       'kafka/transactions',
       'kafka/broker',
       'kafka/metadata',
+      'kafka/metadata/zookeeper',
       'kafka/security',
       'security',
       'zookeeper/client',

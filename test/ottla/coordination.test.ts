@@ -14,6 +14,7 @@ import { ZooKeeperClient } from '../../src/zookeeper/client/client.ts'
 import { zooKeeperConfig } from '../../src/zookeeper/server/config.ts'
 import { ZooKeeperServer } from '../../src/zookeeper/server/server.ts'
 import { freePort } from '../free-port.ts'
+import { zooKeeperOf } from '../kafka/broker/zookeeper-of.ts'
 
 const host = nodeHost({ logger: silentLogger })
 const running: { stop(): Promise<void> }[] = []
@@ -90,7 +91,7 @@ test('a broker whose session has expired registers again, is elected controller 
   const ottla = await startBroker()
   await topicsOf(ottla, 'before')
   const epoch = await registration()
-  const { session } = ottla.broker.services.zookeeper.sessions.client
+  const { session } = zooKeeperOf(ottla.broker.services).sessions.client
   const thief = await ZooKeeperClient.connect(host, { connect: `127.0.0.1:${zookeeper.port}`, sessionTimeoutMs: 30_000, session })
   await thief.close()
   await expect.poll(registration).toBeGreaterThan(epoch!)

@@ -1,7 +1,7 @@
 /** `kafka-configs.sh --zookeeper`: configurations that brokers need before they start. */
 import type { Host } from '../../host/host.ts'
 import { BrokerSettings, isPassword, readBrokerConfig } from '../../kafka/config/broker-settings.ts'
-import { defaultEntity, type ConfigChange } from '../../kafka/metadata/zookeeper/config-znodes.ts'
+import { defaultEntity, type ConfigChange } from '../../kafka/metadata/config-store.ts'
 import { KafkaZooKeeper } from '../../kafka/metadata/zookeeper/kafka-zookeeper.ts'
 import { protectedAcl } from '../../kafka/metadata/zookeeper/znode-acls.ts'
 import { StoredPasswords } from '../../kafka/security/stored-passwords.ts'

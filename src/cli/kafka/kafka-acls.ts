@@ -1,7 +1,9 @@
 /** kafka-acls.sh lists, adds and removes ACLs of a cluster whose brokers have an authorizer. */
-import { AclsInZooKeeper } from '../../kafka/broker/acls-in-zookeeper.ts'
+import { addAcls, findAcls, removeAcls } from '../../kafka/broker/acl-answers.ts'
 import type { KafkaClient } from '../../kafka/client/client.ts'
+import { KafkaZooKeeper } from '../../kafka/metadata/zookeeper/kafka-zookeeper.ts'
 import { protectedAcl } from '../../kafka/metadata/zookeeper/znode-acls.ts'
+import { ZooKeeperAcls } from '../../kafka/metadata/zookeeper/zookeeper-acls.ts'
 import {
   clusterName,
   nameIn,
@@ -17,6 +19,7 @@ import { CreateAcls } from '../../kafka/protocol/create-acls.ts'
 import { DeleteAcls } from '../../kafka/protocol/delete-acls.ts'
 import { DescribeAcls } from '../../kafka/protocol/describe-acls.ts'
 import { RefusedError } from '../../kafka/protocol/errors.ts'
+import { Acls } from '../../kafka/security/acls.ts'
 import { adminClient } from './cluster-client.ts'
 import { javaMessage } from './java-exception.ts'
 import { inputLines } from '../tool/input-lines.ts'
@@ -261,24 +264,26 @@ async function requestsInZooKeeper({ host }: ToolIo, options: Options): Promise<
   const security = zooKeeperSecurity(host, { path: options.value('zk-tls-config-file'), names: 'kafka' })
   // As for Apache's tool, a certificate alone does not protect the znodes unless the properties ask for it.
   const isProtected = properties.has('zookeeper.set.acl') ? properties.get('zookeeper.set.acl') === 'true' : security?.login !== undefined
-  const acls = await AclsInZooKeeper.open(host, {
+  const zookeeper = await KafkaZooKeeper.connect(host, {
     connect,
     sessionTimeoutMs: 18_000,
     security,
     ...(isProtected && { aclOf: protectedAcl }),
   })
+  const stored = { store: new ZooKeeperAcls(host, zookeeper), acls: new Acls({ allowedWithoutAcl: false }) }
+  await stored.store.follow((resource, acls) => stored.acls.set(resource, acls))
   const succeeded = (results: readonly { errorCode: number; errorMessage: string | null }[]): void => {
     for (const { errorCode, errorMessage } of results) if (errorCode !== 0) throw new RefusedError(errorCode, errorMessage)
   }
   return {
     async find(filter) {
-      const found = acls.find(filter)
+      const found = findAcls(stored, filter)
       succeeded([found])
       return found
     },
-    add: async (request) => succeeded((await acls.add(request)).results),
-    remove: async (request) => succeeded((await acls.remove(request)).filterResults),
-    close: () => acls.close(),
+    add: async (request) => succeeded((await addAcls(stored, request)).results),
+    remove: async (request) => succeeded((await removeAcls(stored, request)).filterResults),
+    close: () => stored.store.stop().then(() => zookeeper.close()),
   }
 }
 

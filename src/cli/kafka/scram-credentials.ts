@@ -8,7 +8,7 @@ import {
   type DescribeUserScramCredentialsResponse,
 } from '../../kafka/protocol/describe-user-scram-credentials.ts'
 import { errorByCode, errors } from '../../kafka/protocol/errors.ts'
-import { sanitize } from '../../kafka/metadata/zookeeper/znode-paths.ts'
+import { sanitize } from '../../kafka/metadata/config-store.ts'
 import { credentialOf, encodeCredential, iterationsMin, saltPassword, scramMechanisms, type ScramMechanism } from '../../security/scram.ts'
 import { javaException } from './java-exception.ts'
 import { OptionError } from '../tool/options.ts'

@@ -1,5 +1,5 @@
 /** The answers to the requests about ACLs, from the ACLs of the cluster. `authorizer` is undefined in a cluster without one. */
-import type { Acl } from '../metadata/zookeeper/acl-znodes.ts'
+import type { Acl } from '../metadata/acl-store.ts'
 import type { RequestOf } from '../protocol/api.ts'
 import type { CreateAcls } from '../protocol/create-acls.ts'
 import type { DeleteAcls } from '../protocol/delete-acls.ts'
@@ -42,9 +42,9 @@ export function findAcls(authorizer: Source, request: RequestOf<typeof DescribeA
 
 export async function addAcls(authorizer: Source, { creations }: RequestOf<typeof CreateAcls>) {
   const results = []
-  // In sequence, because several ACLs may belong to the same znode.
+  // In sequence, because several ACLs may belong to the same resource.
   for (const creation of creations) {
-    const binding = authorizer ? bindingOf(creation) : 'No Authorizer is configured.'
+    const binding = authorizer ? bindingOf(creation, authorizer.store) : 'No Authorizer is configured.'
     if (typeof binding === 'string')
       results.push({ errorCode: (authorizer ? errors.invalidRequest : errors.securityDisabled).code, errorMessage: binding })
     else {

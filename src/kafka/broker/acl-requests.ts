@@ -1,6 +1,6 @@
 /** ACLs and filters in requests: numbers instead of names. */
-import type { Acl, AclPattern, AclResource } from '../metadata/zookeeper/acl-znodes.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import type { Acl, AclPattern, AclResource, AclStore } from '../metadata/acl-store.ts'
+import { UnreadableError } from '../metadata/store-errors.ts'
 import {
   clusterName,
   nameIn,
@@ -24,14 +24,20 @@ const any = 1
 
 /** The result for a resource whose ACLs cannot be read, and so cannot be changed either. */
 export function notChanged(error: unknown): { errorCode: number; errorMessage: string } {
-  if (!(error instanceof ZnodeError)) throw error
-  return { errorCode: errors.unknownServerError.code, errorMessage: `${error.message}. Delete the znode and add the ACLs again` }
+  if (!(error instanceof UnreadableError)) throw error
+  return {
+    errorCode: errors.unknownServerError.code,
+    errorMessage: `${error.message}. Delete the ${error.entryKind} and add the ACLs again`,
+  }
 }
 export const sameAcl = (one: Acl, other: Acl): boolean =>
   one.principal === other.principal && one.host === other.host && one.operation === other.operation && one.permission === other.permission
 
 /** The ACL and its resource, or the reason why it cannot be stored. */
-export function bindingOf(creation: RequestOf<typeof CreateAcls>['creations'][number]): { resource: AclResource; acl: Acl } | string {
+export function bindingOf(
+  creation: RequestOf<typeof CreateAcls>['creations'][number],
+  store: AclStore,
+): { resource: AclResource; acl: Acl } | string {
   const { resourceType, resourceName, resourcePatternType, principal, host, operation, permissionType } = creation
   const is = (table: Readonly<Record<string, number>>, code: number): boolean => code !== any && Object.values(table).includes(code)
   if (!is(resourceTypes, resourceType)) return `an ACL is for one type of resource, not for ${nameIn(resourceTypes, resourceType)}`
@@ -42,8 +48,8 @@ export function bindingOf(creation: RequestOf<typeof CreateAcls>['creations'][nu
   const type = nameIn(resourceTypes, resourceType) as ResourceType
   if (type === 'CLUSTER' && resourceName !== clusterName) return `The only valid name for the CLUSTER resource is ${clusterName}`
   if (resourceName === '') return 'Invalid empty resource name'
-  if (resourceName.includes('/') || resourceName === '.' || resourceName === '..')
-    return `ZooKeeper cannot store ACLs for the resource name '${resourceName}'`
+  const fault = store.nameFault(resourceName)
+  if (fault !== undefined) return fault
   if (!/^[^:]+:./.test(principal)) return `the principal '${principal}' does not have the form User:NAME`
   if (host === '') return "the host is empty; '*' stands for every address"
   return {

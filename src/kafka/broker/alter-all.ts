@@ -1,5 +1,5 @@
 /** AlterConfigs and IncrementalAlterConfigs: each resource has a result of its own, and one that is named twice is refused. */
-import { RequestTooLargeError } from '../../zookeeper/client/errors.ts'
+import { TooLargeError } from '../metadata/store-errors.ts'
 import { errors, type KafkaError } from '../protocol/errors.ts'
 import type { ConfigEdit } from './config-edit.ts'
 import { alterResource } from './config-resources.ts'
@@ -21,7 +21,7 @@ export async function alterAll(
   how: { replaceAll: boolean; validateOnly: boolean },
 ): Promise<AlterAnswer> {
   const responses: AlterAnswer['responses'] = []
-  // In sequence, because two resources may stand for the same znode.
+  // In sequence, because two resources may stand for the same entry.
   for (const { resourceType, resourceName, edits, refusal } of resources) {
     const same = resources.filter((other) => other.resourceType === resourceType && other.resourceName === resourceName)
     const { code, message } =
@@ -33,6 +33,6 @@ export async function alterAll(
   return { responses }
 }
 function tooLarge(error: unknown): Pick<KafkaError, 'code' | 'message'> {
-  if (!(error instanceof RequestTooLargeError)) throw error
+  if (!(error instanceof TooLargeError)) throw error
   return { code: errors.invalidConfig.code, message: error.message }
 }

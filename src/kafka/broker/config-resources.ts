@@ -2,8 +2,8 @@
 import { brokerConfigs } from '../config/broker-configs.ts'
 import { checkTopicConfig } from '../config/topic-settings.ts'
 import { topicDefinition } from '../config/topic-configs.ts'
-import { defaultEntity } from '../metadata/zookeeper/config-znodes.ts'
-import { MigrationError, NoControllerError } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { defaultEntity } from '../metadata/config-store.ts'
+import { MigrationError, NoControllerError } from '../metadata/store-errors.ts'
 import { LoginSettingError } from '../client/login-setting-error.ts'
 import { errors, type KafkaError } from '../protocol/errors.ts'
 import { PasswordEncoderError } from '../../security/password-encoder.ts'
@@ -63,7 +63,7 @@ export async function alterResource(
     return notWritten(error)
   }
 }
-/** The error for a configuration that was not written to ZooKeeper. */
+/** The error for a configuration that was not stored. */
 export function notWritten(error: unknown): Verdict {
   if (error instanceof NoControllerError) return { code: errors.leaderNotAvailable.code, message: error.message }
   if (error instanceof MigrationError) return { code: errors.invalidRequest.code, message: error.message }
@@ -88,7 +88,7 @@ async function alterTopic(
   // An invalid name needs no check of its own: no topic has it.
   if (!broker.metadata.topic(name)) return { code: errors.unknownTopicOrPartition.code, message: `The topic '${name}' does not exist.` }
   const defaults = broker.settings.topic() as unknown as Readonly<Record<string, unknown>>
-  const overrides = applied(replaceAll ? {} : await broker.zookeeper.entityConfig('topics', name), edits, {
+  const overrides = applied(replaceAll ? {} : await broker.stores.configs.get('topics', name), edits, {
     isList: (key) => topicDefinition(key)?.type === 'list',
     inherited: (key) => textOf(defaults[key]),
   })
@@ -96,8 +96,7 @@ async function alterTopic(
   const [refusal] = checkTopicConfig(Object.entries(overrides), { internal: internalTopics.has(name) })
   if (refusal) return { code: errors.invalidConfig.code, message: refusal.message }
   if (validateOnly) return errors.none
-  await broker.zookeeper.setEntityConfig('topics', name, overrides)
-  await broker.configChanges.announce({ type: 'topics', entity: name })
+  await broker.stores.configs.set('topics', name, overrides)
   return errors.none
 }
 
@@ -112,7 +111,7 @@ async function alterBroker(
   const entity = level === 'broker' ? String(broker.brokerId) : defaultEntity
   const values = broker.settings.values as unknown as Readonly<Record<string, unknown>>
   const definitions = brokerConfigs as Readonly<Record<string, { readonly type: string }>>
-  const stored = replaceAll ? {} : await broker.zookeeper.entityConfig('brokers', entity)
+  const stored = replaceAll ? {} : await broker.stores.configs.get('brokers', entity)
   const { entries } = await broker.passwords.read(stored)
   const overrides = applied(entries, edits, {
     isList: (key) => definitions[key]?.type === 'list',
@@ -143,8 +142,7 @@ async function alterBroker(
     return { code: errors.invalidConfig.code, message: `Invalid config value for resource ${resource}: ${error.message}` }
   }
   if (validateOnly) return errors.none
-  await broker.zookeeper.setEntityConfig('brokers', entity, next)
-  await broker.configChanges.announce({ type: 'brokers', entity })
+  await broker.stores.configs.set('brokers', entity, next)
   return errors.none
 }
 

@@ -1,8 +1,9 @@
 /** Handles LeaderAndIsr, StopReplica and UpdateMetadata, whether the controller is in this process or sends them over a connection. */
 import { uuidZero } from '../../wire/schema.ts'
-import { securityProtocols } from '../metadata/zookeeper/broker-znode.ts'
+import { securityProtocols } from '../metadata/membership.ts'
+import { leaderDuringDelete } from '../metadata/partition-state.ts'
 import { isPartitionIndex } from '../protocol/topic-names.ts'
-import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import type { MetadataCache, ChangeSet, PartitionView } from '../metadata/metadata-cache.ts'
 import type { RequestOf, ResponseTo } from '../protocol/api.ts'
 import { errors } from '../protocol/errors.ts'
 import type { LeaderAndIsr } from '../protocol/leader-and-isr.ts'
@@ -12,6 +13,7 @@ import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 /** The controller in this process may omit the fields of old versions. */
 type Modern<R, Old extends keyof R> = Omit<R, Old> & Partial<Pick<R, Old>>
+type MetadataUpdate = Modern<RequestOf<typeof UpdateMetadata>, 'ungroupedPartitionStates'>
 
 /** Every request may arrive twice, because the controller repeats one whose response was lost. */
 export class ControllerRequests {
@@ -46,32 +48,40 @@ export class ControllerRequests {
     ]
     return this.#replicas.stopReplicas({ ...request, topicStates: [...request.topicStates, ...old], topics: [], ungroupedPartitions: [] })
   }
-  updateMetadata(request: Modern<RequestOf<typeof UpdateMetadata>, 'ungroupedPartitionStates'>): { errorCode: number } {
+  updateMetadata(request: MetadataUpdate): { errorCode: number } {
     if (request.isKRaftController) return { errorCode: errors.invalidRequest.code }
     const errorCode = this.#replicas.refusalOf(request)
     if (errorCode !== 0) return { errorCode }
-    const topics = [...request.topicStates, ...grouped(request.ungroupedPartitionStates ?? [])].map(possible)
-    this.#metadata.update({
-      ...request,
-      ungroupedPartitionStates: [],
-      // Old versions carry no topic ids. Keep the known ones.
-      topicStates: topics.map((topic) =>
-        topic.topicId === uuidZero ? { ...topic, topicId: this.#metadata.topicId(topic.topicName) } : topic,
-      ),
-      liveBrokers: request.liveBrokers.map((broker) => ({
-        ...broker,
-        endpoints: broker.endpoints.length === 0 ? versionZeroEndpoint(broker) : broker.endpoints.map(withListener),
-      })),
-    })
+    this.#metadata.apply(changeSetOf(request, this.#metadata))
     return { errorCode: 0 }
   }
 }
 
-/** Drops invalid partition indexes: the metadata cache would allocate an array up to the highest one. */
-function possible<T extends { partitionStates: readonly { partitionIndex: number }[] }>(topic: T): T {
-  return topic.partitionStates.every(({ partitionIndex }) => isPartitionIndex(partitionIndex))
-    ? topic
-    : { ...topic, partitionStates: topic.partitionStates.filter(({ partitionIndex }) => isPartitionIndex(partitionIndex)) }
+export function changeSetOf(request: MetadataUpdate, known: Pick<MetadataCache, 'topicId'>): ChangeSet {
+  return {
+    controllerId: request.controllerId,
+    brokers: request.liveBrokers.map((broker) => ({
+      id: broker.id,
+      rack: broker.rack ?? null,
+      endpoints: new Map(endpointsIn(broker).map(({ listener, host, port }) => [listener, { host, port }])),
+    })),
+    topics: [...request.topicStates, ...grouped(request.ungroupedPartitionStates ?? [])].map(({ topicName, topicId, partitionStates }) => ({
+      name: topicName,
+      // Old versions carry no topic ids. Keep the known ones.
+      topicId: topicId === uuidZero ? known.topicId(topicName) : topicId,
+      // Drops invalid indexes: the metadata cache would allocate an array up to the highest one.
+      partitions: new Map(
+        partitionStates
+          .filter(({ partitionIndex }) => isPartitionIndex(partitionIndex))
+          .map((state) => [state.partitionIndex, viewOf(state)]),
+      ),
+    })),
+  }
+}
+function viewOf(state: MetadataUpdate['topicStates'][number]['partitionStates'][number]): PartitionView | undefined {
+  const { partitionIndex: index, leader, leaderEpoch, controllerEpoch, zkVersion: partitionEpoch, isr, replicas, offlineReplicas } = state
+  if (leader === leaderDuringDelete) return undefined
+  return { index, leader, leaderEpoch, controllerEpoch, partitionEpoch, isr, replicas, offlineReplicas }
 }
 /** Groups the partitions of old versions, in which each partition names its topic. */
 function grouped<S extends { topicName: string }>(states: readonly S[]): { topicName: string; topicId: string; partitionStates: S[] }[] {
@@ -83,13 +93,9 @@ function grouped<S extends { topicName: string }>(states: readonly S[]): { topic
   }
   return [...topics].map(([topicName, partitionStates]) => ({ topicName, topicId: uuidZero, partitionStates }))
 }
-type LiveEndpoint = RequestOf<typeof UpdateMetadata>['liveBrokers'][number]['endpoints'][number]
-
-/** Below version 3 a listener is named after its security protocol. */
-function withListener(endpoint: LiveEndpoint): LiveEndpoint {
-  if (endpoint.listener !== '') return endpoint
-  return { ...endpoint, listener: Object.entries(securityProtocols).find(([, id]) => id === endpoint.securityProtocol)?.[0] ?? 'PLAINTEXT' }
-}
-function versionZeroEndpoint({ v0Host, v0Port }: { v0Host: string; v0Port: number }): LiveEndpoint[] {
-  return v0Port > 0 ? [{ listener: 'PLAINTEXT', securityProtocol: securityProtocols.PLAINTEXT, host: v0Host, port: v0Port }] : []
+/** Version 0 has one address, and below version 3 a listener is named after its security protocol. */
+function endpointsIn({ endpoints, v0Host, v0Port }: MetadataUpdate['liveBrokers'][number]) {
+  if (endpoints.length === 0) return v0Port > 0 ? [{ listener: 'PLAINTEXT', host: v0Host, port: v0Port }] : []
+  const nameOf = (protocol: number): string => Object.entries(securityProtocols).find(([, id]) => id === protocol)?.[0] ?? 'PLAINTEXT'
+  return endpoints.map(({ listener, securityProtocol, host, port }) => ({ listener: listener || nameOf(securityProtocol), host, port }))
 }

@@ -1,7 +1,7 @@
 /** Writes changes of leaders to the history of their topics: one event for all partitions of a topic with the same change. */
 import type { LeaderChange } from '../controller/controller-work.ts'
 import type { History } from '../history/history.ts'
-import { noLeader } from '../metadata/zookeeper/partition-state-znode.ts'
+import { noLeader } from '../metadata/partition-state.ts'
 
 /** Partitions that are named in one event. */
 const namedMax = 20

@@ -1,10 +1,8 @@
-/** Quotas of users, client ids and addresses in ZooKeeper, and the requests that show and change them (KIP-546). */
+/** The requests that show and change the quotas of users, client ids and addresses (KIP-546). */
 import { isIP } from 'node:net'
 import { formatDouble } from '../config/definition.ts'
-import { defaultEntity } from '../metadata/zookeeper/config-znodes.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import { desanitize, sanitize, type ConfigType } from '../metadata/zookeeper/znode-paths.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import { defaultEntity, desanitize, sanitize, type ConfigType, type ConfigStore, type ConfigChange } from '../metadata/config-store.ts'
+import { UnreadableError } from '../metadata/store-errors.ts'
 import type { AlterClientQuotasRequest } from '../protocol/alter-client-quotas.ts'
 import type { DescribeClientQuotasRequest, DescribeClientQuotasResponse } from '../protocol/describe-client-quotas.ts'
 import { errors, type KafkaError } from '../protocol/errors.ts'
@@ -17,11 +15,6 @@ type Entry = NonNullable<DescribeClientQuotasResponse['entries']>[number]
 type Entity = Entry['entity']
 type Operation = AlterClientQuotasRequest['entries'][number]['ops'][number]
 export type QuotaRefusal = Pick<KafkaError, 'code' | 'message'>
-interface QuotaNode {
-  readonly type: ConfigType
-  /** As in the znode's path. */
-  readonly name: string
-}
 
 const entityTypes = { user: 'user', client: 'client-id', ip: 'ip' } as const
 const matchTypes = { exact: 0, default: 1, any: 2 } as const
@@ -52,32 +45,25 @@ export function refusalOfFilter(components: readonly Component[]): QuotaRefusal 
   return undefined
 }
 
-/** The entities that may have quotas. */
-export async function quotaNodes(zookeeper: KafkaZooKeeper): Promise<(QuotaNode & { readonly entity: Entity })[]> {
-  const found: (QuotaNode & { readonly entity: Entity })[] = []
-  const add = (type: ConfigType, name: string, entity: Entity): void => void found.push({ type, name, entity })
-  const users = await zookeeper.entityNames('users')
-  const clientsOfUsers = await zookeeper.each(users, async (user) => ({ user, clients: await zookeeper.clientNamesOf(user) }))
-  for (const { user, clients } of clientsOfUsers) {
-    const part = { entityType: entityTypes.user, entityName: nameIn(user) }
-    add('users', user, [part])
-    for (const client of clients)
-      add('users', `${user}/clients/${client}`, [part, { entityType: entityTypes.client, entityName: nameIn(client) }])
-  }
-  for (const client of await zookeeper.entityNames('clients'))
-    add('clients', client, [{ entityType: entityTypes.client, entityName: nameIn(client) }])
-  for (const ip of await zookeeper.entityNames('ips')) add('ips', ip, [{ entityType: entityTypes.ip, entityName: nameIn(ip) }])
-  return found
+export const quotaTypes = ['users', 'clients', 'ips'] as const
+
+function entityOf(type: (typeof quotaTypes)[number], name: string): Entity {
+  const [first, client] = name.split('/clients/')
+  const entityType = { users: entityTypes.user, clients: entityTypes.client, ips: entityTypes.ip }[type]
+  const part = { entityType, entityName: nameIn(first) }
+  return client === undefined ? [part] : [part, { entityType: entityTypes.client, entityName: nameIn(client) }]
 }
-export async function describeQuotas(zookeeper: KafkaZooKeeper, { components, strict }: DescribeClientQuotasRequest): Promise<Entry[]> {
-  const wanted = ({ entity }: { entity: Entity }): boolean =>
+export async function describeQuotas(configs: ConfigStore, { components, strict }: DescribeClientQuotasRequest): Promise<Entry[]> {
+  const isWanted = (entity: Entity): boolean =>
     (!strict || entity.length === components.length) && components.every((component) => entity.some((part) => matches(component, part)))
-  const entries = await zookeeper.each((await quotaNodes(zookeeper)).filter(wanted), async ({ type, name, entity }) => {
-    const config = await zookeeper.readableConfig(type, name)
-    const quotas = config instanceof ZnodeError ? [] : Object.entries(config).filter(([key]) => quotasOf(type).includes(key))
-    return { entity, values: quotas.map(([key, value]) => ({ key, value: Number(value) })) }
-  })
-  return entries.filter(({ values }) => values.length > 0)
+  const entries: Entry[] = []
+  for (const type of quotaTypes)
+    for (const [name, config] of await configs.all(type, (each) => isWanted(entityOf(type, each)))) {
+      const quotas = config instanceof UnreadableError ? [] : Object.entries(config).filter(([key]) => quotasOf(type).includes(key))
+      if (quotas.length > 0)
+        entries.push({ entity: entityOf(type, name), values: quotas.map(([key, value]) => ({ key, value: Number(value) })) })
+    }
+  return entries
 }
 function matches({ entityType, matchType, match }: Component, part: Entity[number]): boolean {
   if (part.entityType !== entityType) return false
@@ -86,8 +72,8 @@ function matches({ entityType, matchType, match }: Component, part: Entity[numbe
 
 // ---- altering
 
-/** The znode that holds the quotas of an entity. */
-export function nodeOf(entity: Entity): QuotaNode | QuotaRefusal {
+/** The configuration that holds the quotas of an entity. */
+export function configOf(entity: Entity): ConfigChange | QuotaRefusal {
   if (entity.length === 0) return invalid('Invalid empty client quota entity')
   const parts = new Map<string, string>()
   for (const { entityType, entityName } of entity) {
@@ -101,10 +87,10 @@ export function nodeOf(entity: Entity): QuotaNode | QuotaRefusal {
   const [user, client, ip] = [entityTypes.user, entityTypes.client, entityTypes.ip].map((type) => parts.get(type))
   if (ip !== undefined)
     return parts.size === 1
-      ? { type: 'ips', name: ip }
+      ? { type: 'ips', entity: ip }
       : invalid('Invalid quota entity combination, IP entity should not be used with user/client ID entity.')
-  if (user === undefined) return { type: 'clients', name: client! }
-  return { type: 'users', name: client === undefined ? user : `${user}/clients/${client}` }
+  if (user === undefined) return { type: 'clients', entity: client! }
+  return { type: 'users', entity: client === undefined ? user : `${user}/clients/${client}` }
 }
 
 /** The entity's configuration after the operations, or the error. */

@@ -9,7 +9,7 @@ import { KafkaConnection } from '../client/connection.ts'
 import { lineOf, type Line } from '../client/line.ts'
 import type { BrokerChannels } from '../controller/broker-channels.ts'
 import type { InterBrokerProtocol } from '../config/protocol-version.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import type { Membership } from '../metadata/membership.ts'
 import type { Api, RequestTo, ResponseTo } from '../protocol/api.ts'
 import { LeaderAndIsr } from '../protocol/leader-and-isr.ts'
 import { StopReplica } from '../protocol/stop-replica.ts'
@@ -18,7 +18,7 @@ import { UpdateMetadata } from '../protocol/update-metadata.ts'
 interface RemoteChannelOptions {
   /** This broker's id, which is also the client id of the requests. */
   brokerId: number
-  zookeeper: Pick<KafkaZooKeeper, 'broker'>
+  membership: Pick<Membership, 'broker'>
   /** `control.plane.listener.name`, or else the listener that brokers use among themselves. */
   listener: string
   protocol: InterBrokerProtocol
@@ -75,8 +75,8 @@ export class RemoteChannel implements BrokerChannels {
   }
 
   async #open(brokerId: number): Promise<KafkaConnection> {
-    const { zookeeper, listener, timeoutMs, brokerId: own } = this.#options
-    const known = await zookeeper.broker(brokerId)
+    const { membership, listener, timeoutMs, brokerId: own } = this.#options
+    const known = await membership.broker(brokerId)
     if (!known) throw new Error(`broker ${brokerId} is not registered`)
     const endpoint = known.registration.endpoints.find((each) => each.listener === listener)
     if (!endpoint)

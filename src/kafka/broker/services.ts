@@ -5,8 +5,7 @@ import type { BrokerSettings } from '../config/broker-settings.ts'
 import type { Controller } from '../controller/controller.ts'
 import type { GroupCoordinator } from '../groups/group-coordinator.ts'
 import type { LogManager } from '../log/log-manager.ts'
-import type { ConfigChanges } from '../metadata/zookeeper/zookeeper-configs.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import type { OldOffsetStore, MetadataStores } from '../metadata/stores.ts'
 import type { History } from '../history/history.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { Api } from '../protocol/api.ts'
@@ -44,11 +43,11 @@ export interface BrokerServices {
   /** Whether a client of this listener receives the registered address. Otherwise it receives the one that it connected to. */
   isAdvertised(listener: string, localAddress: string): boolean
   readonly apis: readonly Api[]
-  readonly zookeeper: KafkaZooKeeper
+  readonly stores: MetadataStores
+  readonly oldOffsets: OldOffsetStore
   readonly controller: Controller
   readonly controllerRequests: ControllerRequests
   readonly metadata: MetadataCache
-  readonly configChanges: ConfigChanges
   readonly logs: LogManager
   readonly replicas: ReplicaManager
   /** Undefined without `metrics.port`. */
@@ -65,6 +64,6 @@ export interface BrokerServices {
   readonly topics: TopicAdmin
   /** `fetch.max.bytes` */
   fetchMaxBytes(): number
-  /** Version of the znode `/feature`, −1 when there is none. */
+  /** The epoch of the finalized features, −1 when there is none. */
   featureEpoch(): number
 }

@@ -1,15 +1,14 @@
-/** Creates, expands and deletes topics, on request and on demand. Writes the znodes; the controller does the rest. */
+/** Creates, expands and deletes topics, on request and on demand. Writes to the store; the controller does the rest. */
 import type { Host } from '../../host/host.ts'
 import { uuidZero } from '../../wire/schema.ts'
-import { RequestTooLargeError } from '../../zookeeper/client/errors.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
 import { checkTopicConfig } from '../config/topic-settings.ts'
 import type { Controller } from '../controller/controller.ts'
-import { NoControllerError, randomUuid, type KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { NoControllerError, TooLargeError } from '../metadata/store-errors.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { assignmentFault, assignReplicas, topicPartitionsMax, type AssignableBroker } from '../metadata/replica-assignment.ts'
 import { clusterMetadataTopic, collides, topicNameFault } from '../protocol/topic-names.ts'
-import { assigned, isReassigning, sizeFault, type TopicAssignment } from '../metadata/zookeeper/topic-znode.ts'
+import { assigned, isReassigning, type TopicAssignment, type TopicStore } from '../metadata/topic-store.ts'
 import { errors, type KafkaError } from '../protocol/errors.ts'
 import { internalTopics, transactionsTopic } from './internal-topics.ts'
 import { offsetsTopic } from './offsets-storage.ts'
@@ -51,16 +50,16 @@ interface MorePartitions {
 }
 
 interface TopicAdminRooms {
-  readonly zookeeper: KafkaZooKeeper
+  readonly store: TopicStore
   readonly metadata: MetadataCache
   readonly settings: BrokerSettings
   readonly controller: Controller
   readonly brokerId: number
 }
 
-/** How long a deletion waits for the topic's znodes to go after the topic has left the metadata. Only then its name can be used again. */
+/** How long a deletion waits for the store to drop a topic that has left the metadata. Only then its name can be used again. */
 const lastTraceMs = 1_000
-/** How long a request for a new topic waits for its creation, which goes on afterwards: ZooKeeper may be unreachable. */
+/** How long a request for a new topic waits for its creation, which goes on afterwards: the store may be unreachable. */
 const creationWaitMs = 1_000
 const creationsMax = 10_000
 const complaintMs = 60_000
@@ -172,9 +171,9 @@ export class TopicAdmin {
     this.#host.logger.named('kafka.broker').warn('a topic could not be created on demand', { topic: name, because: message, advice })
   }
 
-  /** Writes the topic's znodes, or with `validateOnly` only checks the request. `created` waits for the leaders. */
+  /** Stores the topic, or with `validateOnly` only checks the request. `created` waits for the leaders. */
   async create(newTopic: NewTopic, { validateOnly, mayMutate }: ChangeOptions): Promise<CreatedTopic | Refusal> {
-    const { zookeeper } = this.#rooms
+    const { store } = this.#rooms
     const { name } = newTopic
     const nameRefusal = await this.#refuseName(name)
     if (nameRefusal) return nameRefusal
@@ -186,44 +185,37 @@ export class TopicAdmin {
     if (isRefusal(assignment)) return assignment
     const [configRefusal] = checkTopicConfig(Object.entries(overrides), { internal: internalTopics.has(name) })
     if (configRefusal) return refuse(errors.invalidConfig, configRefusal.message)
-    const topicId = randomUuid(this.#host)
-    const topic: TopicAssignment = { topicId, partitions: new Map([...assignment].map(([index, replicas]) => [index, assigned(replicas)])) }
-    const tooLarge = sizeFault(topic)
+    const partitions = new Map([...assignment].map(([index, replicas]) => [index, assigned(replicas)]))
+    const tooLarge = store.sizeFault(partitions)
     if (tooLarge !== undefined) return refuse(errors.invalidPartitions, tooLarge)
-    const created = {
-      topicId: validateOnly ? uuidZero : topicId,
-      partitions: assignment.size,
-      replicationFactor: assignment.get(0)?.length ?? 0,
-      overrides,
-    }
-    if (validateOnly) return created
+    const created = { partitions: assignment.size, replicationFactor: assignment.get(0)?.length ?? 0, overrides }
+    if (validateOnly) return { ...created, topicId: uuidZero }
     if (mayMutate?.(assignment.size) === false) return quotaUsedUp
     try {
-      return (await zookeeper.createTopic(name, topic, overrides))
-        ? created
-        : refuse(errors.topicAlreadyExists, `Topic '${name}' already exists.`)
+      const topicId = await store.addTopic(name, partitions, overrides)
+      return topicId === undefined ? refuse(errors.topicAlreadyExists, `Topic '${name}' already exists.`) : { ...created, topicId }
     } catch (error) {
       if (error instanceof NoControllerError) return refuse(errors.notController, error.message)
-      if (error instanceof RequestTooLargeError) return refuse(errors.invalidConfig, error.message)
+      if (error instanceof TooLargeError) return refuse(errors.invalidConfig, error.message)
       throw error
     }
   }
   async #refuseName(name: string): Promise<Refusal | undefined> {
-    const { zookeeper, metadata } = this.#rooms
+    const { store, metadata } = this.#rooms
     const fault = topicNameFault(name)
     if (fault !== undefined) return refuse(errors.invalidTopicException, `Topic name is invalid: ${fault}`)
     if (name === clusterMetadataTopic) return refuse(errors.invalidRequest, `Creation of internal topic ${name} is prohibited.`)
     const exists = (isGoing: boolean): Refusal =>
       refuse(errors.topicAlreadyExists, `Topic '${name}' ${isGoing ? 'is marked for deletion' : 'already exists'}.`)
     if (metadata.topic(name)) return exists(false)
-    // ZooKeeper also has topics that are being created or deleted.
+    // The store also has topics that are being created or deleted.
     if (/[._]/.test(name)) {
-      const names = await zookeeper.topicNames()
-      if (names.includes(name)) return exists(await zookeeper.isMarkedForDeletion(name))
+      const names = await store.topicNames()
+      if (names.includes(name)) return exists(await store.isMarkedForDeletion(name))
       const colliding = names.filter((other) => collides(name, other))
       if (colliding.length > 0)
         return refuse(errors.invalidTopicException, `Topic '${name}' collides with existing topics: ${colliding.join(', ')}`)
-    } else if (await zookeeper.topic(name)) return exists(await zookeeper.isMarkedForDeletion(name))
+    } else if (await store.topic(name)) return exists(await store.isMarkedForDeletion(name))
     return undefined
   }
   #assign({ partitions, replicationFactor, assignments }: NewTopic): Map<number, number[]> | Refusal {
@@ -294,10 +286,10 @@ export class TopicAdmin {
     { name, count, assignments }: MorePartitions,
     { validateOnly, mayMutate }: ChangeOptions,
   ): Promise<Refusal | { count: number }> {
-    const { zookeeper } = this.#rooms
-    const topic = await zookeeper.topic(name)
+    const { store } = this.#rooms
+    const topic = await store.topic(name)
     if (!topic) return refuse(errors.unknownTopicOrPartition, `The topic '${name}' does not exist.`)
-    if (await zookeeper.isMarkedForDeletion(name)) return refuse(errors.invalidTopicException, `Topic '${name}' is being deleted.`)
+    if (await store.isMarkedForDeletion(name)) return refuse(errors.invalidTopicException, `Topic '${name}' is being deleted.`)
     if ([...topic.partitions.values()].some(isReassigning))
       return refuse(errors.reassignmentInProgress, `A partition reassignment is in progress for the topic '${name}'.`)
     const before = topic.partitions.size
@@ -313,12 +305,12 @@ export class TopicAdmin {
       topicId: topic.topicId,
       partitions: new Map([...topic.partitions, ...[...added].map(([index, replicas]) => [index, assigned(replicas)] as const)]),
     }
-    const tooLarge = sizeFault(expanded)
+    const tooLarge = store.sizeFault(expanded.partitions)
     if (tooLarge !== undefined) return refuse(errors.invalidPartitions, tooLarge)
     if (validateOnly) return { count }
     if (mayMutate?.(added.size) === false) return quotaUsedUp
-    // False: the topic's znode has changed meanwhile, for instance by a reassignment. Decide again.
-    return (await zookeeper.replaceTopicAssignment(name, topic, expanded))
+    // False: the assignment has changed meanwhile, for instance by a reassignment. Decide again.
+    return (await store.replaceTopicAssignment(name, topic, expanded))
       ? { count }
       : this.expand({ name, count, assignments }, { validateOnly })
   }
@@ -374,13 +366,13 @@ export class TopicAdmin {
 
   /** Marks a topic for deletion by the controller. `deleted` waits until it is gone. */
   async markForDeletion(name: string): Promise<Refusal | undefined> {
-    const { zookeeper, settings, metadata } = this.#rooms
+    const { store, settings, metadata } = this.#rooms
     if (!settings.values['delete.topic.enable']) return refuse(errors.topicDeletionDisabled, 'Topic deletion is disabled.')
     const unknown = refuse(errors.unknownTopicOrPartition, errors.unknownTopicOrPartition.message)
-    // The topic has left the metadata. The rest of its deletion waits for ZooKeeper or for a broker that is down.
-    if (!metadata.topic(name) && (await zookeeper.isMarkedForDeletion(name))) return unknown
-    if (!(await zookeeper.topic(name))) return unknown
-    await zookeeper.markForDeletion(name)
+    // The topic has left the metadata. The rest of its deletion waits for the store or for a broker that is down.
+    if (!metadata.topic(name) && (await store.isMarkedForDeletion(name))) return unknown
+    if (!(await store.topic(name))) return unknown
+    await store.markForDeletion(name)
     return undefined
   }
   /** Waits until the topics have left the metadata and their names are free. False when they are still in the metadata after the time. */

@@ -1,10 +1,10 @@
-/** The configuration of each topic: its overrides in ZooKeeper over the broker's defaults. Passes changes on to the logs. */
+/** The configuration of each topic: its stored overrides over the broker's defaults. Passes changes on to the logs. */
 import type { Host, Logger } from '../../host/host.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
 import type { TopicConfig } from '../config/topic-configs.ts'
 import type { LogConfig } from '../log/log-config.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import type { ConfigStore } from '../metadata/config-store.ts'
+import { UnreadableError, unreadable } from '../metadata/store-errors.ts'
 import { internalTopics } from './internal-topics.ts'
 import { logConfigOf } from './log-config-of.ts'
 
@@ -15,15 +15,15 @@ const nothingGoes: Overrides = { 'cleanup.policy': 'delete', 'retention.ms': '-1
 
 export class TopicOverrides {
   readonly #log: Logger
-  readonly #zookeeper: KafkaZooKeeper
+  readonly #configs: ConfigStore
   readonly #settings: BrokerSettings
   readonly #overrides = new Map<string, Overrides>()
   readonly #effective = new Map<string, TopicConfig>()
   #changed: (topic: string, config: LogConfig) => void = () => {}
 
-  constructor(host: Pick<Host, 'logger'>, zookeeper: KafkaZooKeeper, settings: BrokerSettings) {
+  constructor(host: Pick<Host, 'logger'>, configs: ConfigStore, settings: BrokerSettings) {
     this.#log = host.logger.named('kafka.broker')
-    this.#zookeeper = zookeeper
+    this.#configs = configs
     this.#settings = settings
     settings.watch(() => {
       this.#effective.clear()
@@ -36,14 +36,14 @@ export class TopicOverrides {
   }
 
   async loadAll(): Promise<void> {
-    for (const [topic, overrides] of await this.#zookeeper.entityConfigs('topics')) this.#found(topic, overrides)
+    for (const [topic, overrides] of await this.#configs.all('topics')) this.#found(topic, overrides)
   }
-  /** To be called before a log of the topic is created: a topic's creation is not announced under `/config/changes`. */
+  /** To be called before a log of the topic is created: the store does not report the overrides of a new topic. */
   async load(topic: string): Promise<void> {
-    this.#found(topic, await this.#zookeeper.readableConfig('topics', topic))
+    this.#found(topic, await this.#configs.get('topics', topic).catch(unreadable))
   }
-  #found(topic: string, overrides: Overrides | ZnodeError): void {
-    if (!(overrides instanceof ZnodeError)) return this.set(topic, overrides)
+  #found(topic: string, overrides: Overrides | UnreadableError): void {
+    if (!(overrides instanceof UnreadableError)) return this.set(topic, overrides)
     if (this.#overrides.has(topic))
       return this.#log.error(
         'the configuration of a topic cannot be read: the last known one stays in force. Set it again with kafka-configs.sh',

@@ -19,7 +19,7 @@ interface TransactionMarkersOptions {
   readonly groups: Pick<GroupCoordinator, 'transactionCompleted'>
   readonly metadata: Pick<MetadataCache, 'partition' | 'topic'>
   readonly links: Pick<BrokerLinks, 'send'>
-  /** Whether ZooKeeper has the topic. A topic that is only missing in this broker's metadata still needs its marker. */
+  /** Whether the store has the topic. A topic that is only missing in this broker's metadata still needs its marker. */
   readonly topicExists: (topic: string) => Promise<boolean>
   /** How long a marker waits for the in-sync replicas: `request.timeout.ms`. */
   readonly timeoutMs: number
@@ -101,7 +101,7 @@ export class TransactionMarkers implements MarkerChannel {
       if (partitions.length === 0) resolve(outcomes)
     })
   }
-  /** Whether the topic was deleted, in which case it needs no marker. False while ZooKeeper does not answer. */
+  /** Whether the topic was deleted, in which case it needs no marker. False while the store does not answer. */
   async #isGone(topic: string): Promise<boolean> {
     try {
       return !(await this.#options.topicExists(topic))

@@ -1,9 +1,12 @@
-/** How a broker connects to ZooKeeper: addresses, limits, protection of the connection and of the znodes. */
+/** The one file of the broker that knows where the metadata is: it connects to ZooKeeper, and makes the stores and the controller. */
 import type { Host } from '../../host/host.ts'
 import { clientSecurityFrom, type ClientProperties } from '../../zookeeper/security/client-settings.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
+import { Controller, type ControllerOptions } from '../controller/controller.ts'
+import type { OldOffsetStore, MetadataStores } from '../metadata/stores.ts'
 import { protectedAcl } from '../metadata/zookeeper/znode-acls.ts'
 import type { ZooKeeperSessionOptions } from '../metadata/zookeeper/zookeeper-sessions.ts'
+import { openZooKeeperStores } from '../metadata/zookeeper/zookeeper-stores.ts'
 
 interface ConnectionSources {
   readonly settings: BrokerSettings
@@ -11,6 +14,19 @@ interface ConnectionSources {
   readonly loginFile: string | undefined
   /** Java properties, which the settings override. */
   readonly properties: ClientProperties | undefined
+}
+
+export interface Mode {
+  readonly stores: MetadataStores
+  readonly oldOffsets: OldOffsetStore
+  /** To be called after `stores.registrarOf`: a broker that cannot register in a new session must not become controller. */
+  controllerOf(options: Omit<ControllerOptions, 'zookeeper'>): Controller
+}
+
+export async function openZooKeeperMode(host: Host, sources: ConnectionSources): Promise<Mode> {
+  const stores = await openZooKeeperStores(host, zooKeeperConnection(host, sources))
+  const { zookeeper } = stores
+  return { stores, oldOffsets: zookeeper, controllerOf: (options) => new Controller(host, { ...options, zookeeper }) }
 }
 
 /** Throws an error that says what to do if the settings cannot be used. */

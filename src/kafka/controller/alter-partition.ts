@@ -1,9 +1,9 @@
 /** AlterPartition: a leader proposes another ISR. */
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import { recoveryStates, type PartitionState } from '../metadata/partition-state.ts'
 import type { StateWrite } from '../metadata/zookeeper/controller-zookeeper.ts'
-import { recoveryStates, type PartitionState } from '../metadata/zookeeper/partition-state-znode.ts'
-import type { RequestOf, ResponseTo } from '../protocol/api.ts'
 import { AlterPartition } from '../protocol/alter-partition.ts'
+import type { RequestOf, ResponseTo } from '../protocol/api.ts'
 import { errors } from '../protocol/errors.ts'
 import type { PartitionContext, TopicContext } from './controller-context.ts'
 import type { ControllerWork } from './controller-work.ts'

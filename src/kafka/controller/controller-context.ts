@@ -1,7 +1,7 @@
 /** The controller's state of the cluster. Only the machines of this room change it. */
-import type { LiveBroker } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import type { PartitionState } from '../metadata/zookeeper/partition-state-znode.ts'
-import { isReassigning, type Assignment, type TopicAssignment } from '../metadata/zookeeper/topic-znode.ts'
+import type { LiveBroker } from '../metadata/membership.ts'
+import type { PartitionState } from '../metadata/partition-state.ts'
+import { isReassigning, type Assignment, type TopicAssignment } from '../metadata/topic-store.ts'
 
 export type PartitionPhase = 'nonExistent' | 'new' | 'online' | 'offline'
 export type ReplicaPhase = 'new' | 'online' | 'offline' | 'deletionStarted' | 'deletionSuccessful' | 'deletionIneligible'

@@ -1,9 +1,10 @@
 /** The state and services of one controllership, for the state machines of this room. */
 import type { Logger } from '../../host/host.ts'
 import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
+import { inBatches } from '../metadata/in-batches.ts'
+import type { PartitionState } from '../metadata/partition-state.ts'
 import type { ControllerZooKeeper, StateWrite, StateWritten } from '../metadata/zookeeper/controller-zookeeper.ts'
 import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import type { PartitionState } from '../metadata/zookeeper/partition-state-znode.ts'
 import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 import type { ControllerContext, PartitionContext } from './controller-context.ts'
 import type { RequestBatch } from './request-batch.ts'
@@ -165,7 +166,7 @@ async function truthOf(
 export async function rewriteStates(work: ControllerWork, partitions: readonly PartitionContext[]): Promise<void> {
   const { context, zookeeper, batch, epoch, flush } = work
   const known = partitions.filter((partition) => partition.state && context.partition(partition.topic, partition.index) === partition)
-  const versions = await zookeeper.each(known, ({ topic, index }) => zookeeper.stateVersion(topic, index))
+  const versions = await inBatches(known, ({ topic, index }) => zookeeper.stateVersion(topic, index))
   // A later write of this controller may have corrected the state already.
   const wrong = known.filter(({ state }, at) => versions[at] !== state?.partitionEpoch)
   const { changed } = await changeStates(

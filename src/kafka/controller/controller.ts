@@ -14,7 +14,7 @@ import type { ElectionResult } from './elect-leaders.ts'
 import { EventQueue } from './event-queue.ts'
 import type { Reassignment, ReassignmentResult, ReassignmentRequest } from './reassignments.ts'
 
-interface ControllerOptions extends ControllershipOptions {
+export interface ControllerOptions extends ControllershipOptions {
   /** The highest controller epoch that this broker has accepted; 0 before the first. */
   readonly epochObeyed: () => number
 }

@@ -6,9 +6,11 @@ import type { Host, Logger, Timer } from '../../host/host.ts'
 import { uuidZero } from '../../wire/schema.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
 import { interBrokerProtocol } from '../config/protocol-version.ts'
+import { inBatches } from '../metadata/in-batches.ts'
+import type { LiveBroker } from '../metadata/membership.ts'
 import { sameEndpoints } from '../metadata/zookeeper/broker-znode.ts'
 import type { ControllerZooKeeper } from '../metadata/zookeeper/controller-zookeeper.ts'
-import { randomUuid, type KafkaZooKeeper, type LiveBroker } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import { randomUuid, type KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
 import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 import { paths } from '../metadata/zookeeper/znode-paths.ts'
 import type { AllocateProducerIds } from '../protocol/allocate-producer-ids.ts'
@@ -24,8 +26,8 @@ import { readState, rewriteStates, type ControllerWork, type LeaderChange, type 
 import { electLeaders, type ElectionResult } from './elect-leaders.ts'
 import type { EventQueue } from './event-queue.ts'
 import { bringOnline, initialPhases, correctEdited, toOnline, toPhase } from './partition-phases.ts'
-import { rebalanceLeaders } from './rebalance-leaders.ts'
 import { Reassignments, type Reassignment, type ReassignmentResult, type ReassignmentRequest } from './reassignments.ts'
+import { rebalanceLeaders } from './rebalance-leaders.ts'
 import { initialReplicaPhases, replicasOf, toReplicaPhase, type Replica } from './replica-phases.ts'
 import { RequestBatch } from './request-batch.ts'
 import { TopicDeletion } from './topic-deletion.ts'
@@ -226,7 +228,7 @@ export class Controllership {
   async #readBrokers(): Promise<void> {
     const { zookeeper } = this.#options
     const ids = await zookeeper.brokerIds(() => this.#brokersChanged())
-    for (const broker of await zookeeper.each(ids, (id) => zookeeper.broker(id, () => this.#brokerChanged(id))))
+    for (const broker of await inBatches(ids, (id) => zookeeper.broker(id, () => this.#brokerChanged(id))))
       if (broker) this.#context.brokers.set(broker.registration.id, broker)
   }
   async #readTopics(): Promise<void> {
@@ -236,7 +238,7 @@ export class Controllership {
   async #addTopics(names: readonly string[]): Promise<PartitionContext[]> {
     const { zookeeper } = this.#options
     const added: PartitionContext[] = []
-    const found = await zookeeper.each(names, async (name) => ({
+    const found = await inBatches(names, async (name) => ({
       name,
       assignment: await this.#readable(name, () => zookeeper.topic(name, () => this.#topicChanged(name))),
     }))
@@ -246,7 +248,7 @@ export class Controllership {
       if (withId !== assignment) await this.#writes.setTopic(name, withId)
       added.push(...this.#context.addTopic(name, withId).partitions.values())
     }
-    const states = await zookeeper.each(added, async ({ topic, index }) => {
+    const states = await inBatches(added, async ({ topic, index }) => {
       try {
         return await zookeeper.writtenState(topic, index)
       } catch (error) {
@@ -303,9 +305,7 @@ export class Controllership {
       const { zookeeper } = this.#options
       const ids = await zookeeper.brokerIds(() => this.#brokersChanged())
       const live = new Map<number, LiveBroker>()
-      for (const broker of await zookeeper.each(ids, (id) =>
-        zookeeper.broker(id, before.has(id) ? undefined : () => this.#brokerChanged(id)),
-      ))
+      for (const broker of await inBatches(ids, (id) => zookeeper.broker(id, before.has(id) ? undefined : () => this.#brokerChanged(id))))
         if (broker) live.set(broker.registration.id, broker)
       const dead = [...before.keys()].filter((id) => !live.has(id))
       const bounced = [...live.values()].filter(({ registration, epoch }) => (before.get(registration.id)?.epoch ?? epoch) < epoch)
@@ -517,7 +517,7 @@ export class Controllership {
       const known = partitions
         .map(({ topic, partition }) => this.#context.partition(topic, partition))
         .filter((partition) => partition !== undefined)
-      const states = await this.#options.zookeeper.each(known, ({ topic, index }) => readState(this.#work, topic, index))
+      const states = await inBatches(known, ({ topic, index }) => readState(this.#work, topic, index))
       for (const [index, partition] of known.entries()) partition.state = states[index] ?? partition.state
       this.#work.batch.updateMetadata(this.#context.liveOrShuttingDownIds(), known)
       this.#work.flush()

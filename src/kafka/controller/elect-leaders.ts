@@ -1,5 +1,5 @@
 /** Elects leaders on request of an administrator (ElectLeaders) or of old tools. */
-import { noLeader } from '../metadata/zookeeper/partition-state-znode.ts'
+import { noLeader } from '../metadata/partition-state.ts'
 import { errors } from '../protocol/errors.ts'
 import type { ControllerContext, PartitionContext } from './controller-context.ts'
 import type { ControllerWork } from './controller-work.ts'

@@ -1,5 +1,5 @@
 /** The rules for electing a leader, by the kind of election (`Election.scala`). Pure. */
-import { noLeader, recoveryStates, type PartitionState } from '../metadata/zookeeper/partition-state-znode.ts'
+import { noLeader, recoveryStates, type PartitionState } from '../metadata/partition-state.ts'
 
 /** `known`: the state of a partition that is new to this controller. */
 export type ElectionKind = 'offline' | 'known' | 'preferred' | 'reassignment' | 'controlledShutdown'

@@ -1,7 +1,8 @@
 /** The states of partitions and their transitions (`ZkPartitionStateMachine`). */
+import { inBatches } from '../metadata/in-batches.ts'
+import { noLeader, recoveryStates } from '../metadata/partition-state.ts'
+import { targetOf } from '../metadata/topic-store.ts'
 import type { StateWrite } from '../metadata/zookeeper/controller-zookeeper.ts'
-import { noLeader, recoveryStates } from '../metadata/zookeeper/partition-state-znode.ts'
-import { targetOf } from '../metadata/zookeeper/topic-znode.ts'
 import type { ControllerContext, PartitionContext, PartitionPhase } from './controller-context.ts'
 import { changeStates, readState, type ControllerWork, type LeaderChange } from './controller-work.ts'
 import {
@@ -296,7 +297,7 @@ async function topicsWithUncleanElection(
 ): Promise<Set<string>> {
   const needed = new Set<string>()
   for (const partition of partitions) if (!electionOf(context, partition, 'offline', false)) needed.add(partition.topic)
-  const answers = await zookeeper.each([...needed], async (topic) => {
+  const answers = await inBatches([...needed], async (topic) => {
     try {
       const override = (await zookeeper.entityConfig('topics', topic))['unclean.leader.election.enable']
       return { topic, unclean: override === undefined ? uncleanElectionByDefault() : override === 'true' }

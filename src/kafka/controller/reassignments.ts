@@ -2,11 +2,12 @@
  * Moves partitions to other brokers (KIP-455), many at once. The new replicas are created and catch up. When all replicas of the target are
  * in sync, the old ones are deleted. The topic's znode contains the running reassignment, so that the next controller can continue it.
  */
-import { ControllerMovedError } from '../metadata/zookeeper/controller-zookeeper.ts'
-import { noLeader } from '../metadata/zookeeper/partition-state-znode.ts'
-import { assigned, isReassigning, movedTo, originOf, sameAssignment, targetOf, type Assignment } from '../metadata/zookeeper/topic-znode.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import { inBatches } from '../metadata/in-batches.ts'
+import { noLeader } from '../metadata/partition-state.ts'
+import { assigned, isReassigning, movedTo, originOf, sameAssignment, targetOf, type Assignment } from '../metadata/topic-store.ts'
 import type { TopicPartition, WantedReplicas } from '../metadata/zookeeper/cluster-znodes.ts'
+import { ControllerMovedError } from '../metadata/zookeeper/controller-zookeeper.ts'
+import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
 import { errors } from '../protocol/errors.ts'
 import type { ControllerContext, PartitionContext } from './controller-context.ts'
 import { changeStates, type ControllerWork } from './controller-work.ts'
@@ -169,7 +170,7 @@ export class Reassignments {
     const byTopic = new Map<string, Plan[]>()
     for (const plan of plans) byTopic.set(plan.partition.topic, [...(byTopic.get(plan.partition.topic) ?? []), plan])
     const failed = new Set<PartitionContext>()
-    await this.#work.zookeeper.each([...byTopic], async ([topic, changed]) => {
+    await inBatches([...byTopic], async ([topic, changed]) => {
       const written = await this.#work.writes
         .changeTopic(topic, ({ topicId, partitions }) => ({
           topicId,

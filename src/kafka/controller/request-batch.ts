@@ -1,8 +1,7 @@
 /** Collects the changes for the brokers and builds the requests in the right order (`ControllerBrokerRequestBatch`). */
 import { uuidZero } from '../../wire/schema.ts'
-import { securityProtocols } from '../metadata/zookeeper/broker-znode.ts'
-import type { LiveBroker } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import { leaderDuringDelete } from '../metadata/zookeeper/partition-state-znode.ts'
+import { securityProtocols, type LiveBroker } from '../metadata/membership.ts'
+import { leaderDuringDelete } from '../metadata/partition-state.ts'
 import type { RequestTo } from '../protocol/api.ts'
 import { LeaderAndIsr } from '../protocol/leader-and-isr.ts'
 import { StopReplica } from '../protocol/stop-replica.ts'

@@ -1,9 +1,6 @@
-/** The broker's view of the cluster. Only UpdateMetadata changes it. */
+/** The broker's view of the cluster. Only the controller's decisions change it. */
 import type { Timers } from '../../host/host.ts'
 import { uuidZero } from '../../wire/schema.ts'
-import type { RequestOf } from '../protocol/api.ts'
-import type { UpdateMetadata } from '../protocol/update-metadata.ts'
-import { leaderDuringDelete } from './zookeeper/partition-state-znode.ts'
 
 interface BrokerView {
   readonly id: number
@@ -17,7 +14,7 @@ export interface PartitionView {
   readonly leader: number
   readonly leaderEpoch: number
   readonly controllerEpoch: number
-  /** Version of the partition's state znode. */
+  /** Rises with each change of leader or ISR. */
   readonly partitionEpoch: number
   readonly isr: readonly number[]
   readonly replicas: readonly number[]
@@ -29,6 +26,13 @@ export interface TopicView {
   readonly topicId: string
   /** By index. A partition whose state has not arrived yet is missing. */
   readonly partitions: readonly (PartitionView | undefined)[]
+}
+export interface ChangeSet {
+  readonly controllerId: number
+  /** All live brokers. */
+  readonly brokers: readonly BrokerView[]
+  /** Only the topics and partitions that have changed, by index. Undefined stands for a deleted partition. */
+  readonly topics: readonly { name: string; topicId: string; partitions: ReadonlyMap<number, PartitionView | undefined> }[]
 }
 interface MetadataChange {
   /** Partitions that the controller has deleted. */
@@ -88,44 +92,27 @@ export class MetadataCache {
     })
   }
 
-  /** Applies a request whose epochs are already checked. It replaces all brokers, but only the partitions that it contains. */
-  update(request: RequestOf<typeof UpdateMetadata>): void {
-    this.#controllerId = request.controllerId
-    this.#brokers = new Map(
-      request.liveBrokers.map(({ id, rack, endpoints }) => [
-        id,
-        { id, rack: rack ?? null, endpoints: new Map(endpoints.map(({ listener, host, port }) => [listener, { host, port }])) },
-      ]),
-    )
+  apply({ controllerId, brokers, topics }: ChangeSet): void {
+    this.#controllerId = controllerId
+    this.#brokers = new Map(brokers.map((broker) => [broker.id, broker]))
     const removed: { topic: string; partition: number }[] = []
-    for (const { topicName, topicId, partitionStates } of request.topicStates) {
-      const before = this.#topics.get(topicName)
+    for (const { name, topicId, partitions: changed } of topics) {
+      const before = this.#topics.get(name)
       // A topic with the same name and another id is a new topic.
       const partitions = before && before.topicId === topicId ? [...before.partitions] : []
-      for (const state of partitionStates) {
-        const index = state.partitionIndex
-        // The partition is deleted.
-        if (state.leader === leaderDuringDelete) {
+      for (const [index, partition] of changed) {
+        if (partition) partitions[index] = partition
+        else {
           delete partitions[index]
-          removed.push({ topic: topicName, partition: index })
-        } else
-          partitions[index] = {
-            index,
-            leader: state.leader,
-            leaderEpoch: state.leaderEpoch,
-            controllerEpoch: state.controllerEpoch,
-            partitionEpoch: state.zkVersion,
-            isr: state.isr,
-            replicas: state.replicas,
-            offlineReplicas: state.offlineReplicas,
-          }
+          removed.push({ topic: name, partition: index })
+        }
       }
       if (before && before.topicId !== topicId) this.#names.delete(before.topicId)
       if (partitions.some((partition) => partition !== undefined)) {
-        this.#topics.set(topicName, { name: topicName, topicId, partitions })
-        if (topicId !== uuidZero) this.#names.set(topicId, topicName)
+        this.#topics.set(name, { name, topicId, partitions })
+        if (topicId !== uuidZero) this.#names.set(topicId, name)
       } else {
-        this.#topics.delete(topicName)
+        this.#topics.delete(name)
         this.#names.delete(topicId)
         if (before) this.#names.delete(before.topicId)
       }

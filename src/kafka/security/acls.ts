@@ -1,5 +1,5 @@
 /** Decides by ACLs what a client may do. */
-import type { Acl, AclResource } from '../metadata/zookeeper/acl-znodes.ts'
+import type { Acl, AclResource } from '../metadata/acl-store.ts'
 import type { Operation, ResourceType } from '../protocol/acls.ts'
 
 /** The client of a request as ACLs know it. */

@@ -2,9 +2,8 @@
 import type { Host, Logger } from '../../host/host.ts'
 import { Seldom } from '../../host/seldom.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
+import type { AclStore } from '../metadata/acl-store.ts'
 import type { Operation, ResourceType } from '../protocol/acls.ts'
-import { AclStore } from '../metadata/zookeeper/zookeeper-acls.ts'
 import { Acls, type AclClient } from './acls.ts'
 
 export class Authorizer {
@@ -14,18 +13,18 @@ export class Authorizer {
   readonly #log: Logger
   readonly #denials: Seldom
 
-  private constructor(host: Host, zookeeper: KafkaZooKeeper, settings: NonNullable<BrokerSettings['authorizer']>) {
+  private constructor(host: Host, store: AclStore, settings: NonNullable<BrokerSettings['authorizer']>) {
     this.acls = new Acls(settings)
-    this.store = new AclStore(host, zookeeper, this.acls)
+    this.store = store
     this.#superUsers = settings.superUsers
     this.#log = host.logger.named('kafka.security')
     this.#denials = new Seldom(host.clock)
   }
-  /** Undefined without an authorizer. Rejects if the ACLs cannot be read. */
-  static async start(host: Host, zookeeper: KafkaZooKeeper, { authorizer: settings }: BrokerSettings): Promise<Authorizer | undefined> {
+  /** Undefined without an authorizer. Rejects if the ACLs cannot be loaded: without them the broker must not serve. */
+  static async start(host: Host, store: AclStore, { authorizer: settings }: BrokerSettings): Promise<Authorizer | undefined> {
     if (!settings) return undefined
-    const authorizer = new Authorizer(host, zookeeper, settings)
-    await authorizer.store.start()
+    const authorizer = new Authorizer(host, store, settings)
+    await store.follow((resource, acls) => authorizer.acls.set(resource, acls))
     return authorizer
   }
   stop(): Promise<void> {

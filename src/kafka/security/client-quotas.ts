@@ -1,7 +1,6 @@
 /** Quotas of users and client ids: which one applies to a client, and how long the client has to wait when it exceeds it. */
 import type { Clock, Logger } from '../../host/host.ts'
-import { defaultEntity } from '../metadata/zookeeper/config-znodes.ts'
-import { sanitize, type ConfigType } from '../metadata/zookeeper/znode-paths.ts'
+import { defaultEntity, sanitize, type ConfigType } from '../metadata/config-store.ts'
 import { Rate, type RateWindow } from './rate.ts'
 
 export const quotaKinds = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'] as const
@@ -37,7 +36,7 @@ const cappedKinds: readonly QuotaKind[] = ['request_percentage']
 export class ClientQuotas {
   readonly #options: ClientQuotasOptions
   readonly #log: Logger
-  /** By the znode's path below /config. */
+  /** By `type/entity`. */
   readonly #quotas = new Map<string, ReadonlyMap<string, number>>()
   readonly #limited = new Set<QuotaKind>()
   #limits = new Map<string, Limit | undefined>()

@@ -5,8 +5,7 @@
 import type { Logger } from '../../host/host.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
 import { addressLimits } from '../config/rules.ts'
-import { defaultEntity } from '../metadata/zookeeper/config-znodes.ts'
-import { desanitize } from '../metadata/zookeeper/znode-paths.ts'
+import { defaultEntity, desanitize } from '../metadata/config-store.ts'
 import { Rate, type RateWindow } from './rate.ts'
 
 /** New connections per second from an address (KIP-612). */

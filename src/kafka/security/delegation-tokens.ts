@@ -1,5 +1,5 @@
 /**
- * Delegation tokens (KIP-48): passwords for a limited time, which a user gives to its programs. ZooKeeper has what all brokers of the
+ * Delegation tokens (KIP-48): passwords for a limited time, which a user gives to its programs. The store has what all brokers of the
  * cluster have to know. The secret part of a token is derived from its id with `delegation.token.secret.key`, which all brokers share.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
@@ -12,14 +12,8 @@ import {
   type ScramMechanism,
   type TokenCredential,
 } from '../../security/scram.ts'
-import { isZooKeeperError } from '../../zookeeper/client/errors.ts'
 import type { BrokerConfig } from '../config/broker-configs.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import { Notifications } from '../metadata/zookeeper/notifications.ts'
-import { decodeToken, encodeToken, type TokenFacts } from '../metadata/zookeeper/token-znodes.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
-import { paths } from '../metadata/zookeeper/znode-paths.ts'
-import { makePath } from '../metadata/zookeeper/zookeeper-sessions.ts'
+import type { TokenFacts, TokenStore } from '../metadata/token-store.ts'
 import { errors } from '../protocol/errors.ts'
 
 interface DelegationToken extends TokenFacts {
@@ -38,41 +32,32 @@ export const isOwnerOrRenewer = ({ owner, requester, renewers }: TokenFacts, pri
 export class DelegationTokens {
   readonly #host: Host
   readonly #log: Logger
-  readonly #zookeeper: KafkaZooKeeper
+  readonly #store: TokenStore
   readonly #secret: string
   readonly #settings: BrokerConfig
-  readonly #changes: Notifications
   readonly #tokens = new Map<string, DelegationToken>()
   /** By mechanism and id. They take long to derive. */
   readonly #credentials = new Map<string, Promise<ScramCredential>>()
   #cleaning: Timer | undefined
 
-  constructor(host: Host, zookeeper: KafkaZooKeeper, { secret, settings }: { secret: string; settings: BrokerConfig }) {
+  constructor(host: Host, store: TokenStore, { secret, settings }: { secret: string; settings: BrokerConfig }) {
     this.#host = host
     this.#log = host.logger.named('kafka.security')
-    this.#zookeeper = zookeeper
+    this.#store = store
     this.#secret = secret
     this.#settings = settings
-    this.#changes = new Notifications(host, zookeeper, {
-      path: paths.tokenChanges,
-      apply: (_, data) => this.#follow(Buffer.from(data ?? []).toString()),
-    })
-    // Notifications may have been deleted while this broker had no session.
-    zookeeper.sessions.follow({ renewed: () => this.#load() })
   }
 
   /** `removes` tells whether this broker is the one that removes expired tokens. */
   async start(removes: () => boolean): Promise<void> {
-    for (const path of [paths.tokenChanges, paths.tokens]) await this.#zookeeper.run((zk) => makePath(zk, path))
-    await this.#changes.start()
-    await this.#load()
+    await this.#store.follow((id, facts) => this.#received(id, facts))
     this.#cleaning = this.#host.timers.every(this.#settings['delegation.token.expiry.check.interval.ms'], () => {
       if (removes()) void this.#removeExpired()
     })
   }
   async stop(): Promise<void> {
     this.#cleaning?.cancel()
-    await this.#changes.stop()
+    await this.#store.stop()
   }
 
   all(): Iterable<DelegationToken> {
@@ -91,7 +76,7 @@ export class DelegationTokens {
     const expiresAt = Math.min(endsAt, issuedAt + this.#settings['delegation.token.expiry.time.ms'])
     const id = this.#host.random.bytes(16).toString('base64url')
     const facts = { id, owner, requester, renewers, issuedAt, expiresAt, endsAt }
-    await this.#store(facts)
+    await this.#store.set(facts)
     return this.#withSecret(facts)
   }
   /** A negative period stands for the usual one. */
@@ -120,12 +105,12 @@ export class DelegationTokens {
     if (this.#isExpired(token)) return refused(errors.delegationTokenExpired)
     const now = this.#host.clock.now()
     if (periodMs === undefined) {
-      await this.#remove(token.id)
+      await this.#store.remove(token.id)
       return { errorCode: 0, expiresAt: now }
     }
     const { hmac: _, ...facts } = token
     const expiresAt = Math.min(token.endsAt, now + periodMs)
-    await this.#store({ ...facts, expiresAt })
+    await this.#store.set({ ...facts, expiresAt })
     return { errorCode: 0, expiresAt }
   }
   #isExpired({ expiresAt, endsAt }: TokenFacts): boolean {
@@ -141,65 +126,17 @@ export class DelegationTokens {
     return credentialOf(mechanism, { salt, saltedPassword, iterations: iterationsMin })
   }
 
-  /** Resolves when this broker knows the token. The others follow when they receive the notification. */
-  async #store(facts: TokenFacts): Promise<void> {
-    const path = paths.token(facts.id)
-    const data = encodeToken(facts)
-    await this.#zookeeper.run(async (zk) => {
-      try {
-        await zk.setData(path, data)
-      } catch (error) {
-        if (!isZooKeeperError(error, 'noNode')) throw error
-        await makePath(zk, path)
-        await zk.setData(path, data)
-      }
-    })
-    await this.#notify(facts.id)
-  }
-  async #remove(id: string): Promise<void> {
-    await this.#zookeeper
-      .run((zk) => zk.delete(paths.token(id)))
-      .catch((error: unknown) => {
-        if (!isZooKeeperError(error, 'noNode')) throw error
-      })
-    await this.#notify(id)
-  }
-  async #notify(id: string): Promise<void> {
-    const prefix = `${paths.tokenChanges}/token_change_`
-    const { stat } = await this.#zookeeper.run((zk) => zk.createWithStat(prefix, Buffer.from(id), { mode: 'persistentSequential' }))
-    await this.#follow(id)
-    await this.#changes.applied(stat.czxid)
-  }
   async #removeExpired(): Promise<void> {
     for (const token of this.#tokens.values()) {
       if (!this.#isExpired(token)) continue
       try {
-        await this.#remove(token.id)
+        await this.#store.remove(token.id)
       } catch (error) {
         return this.#log.warn('expired delegation tokens could not be removed; trying again later', { error })
       }
     }
   }
-
-  async #load(): Promise<void> {
-    const ids = new Set(await this.#zookeeper.children(paths.tokens))
-    await this.#zookeeper.each([...new Set([...ids, ...this.#tokens.keys()])], (id) => this.#follow(id))
-  }
-  async #follow(id: string): Promise<void> {
-    if (!/^[\w-]+$/.test(id)) return this.#log.error('a notification about delegation tokens has no id of one, and is ignored')
-    const node = await this.#zookeeper
-      .run((zk) => zk.getData(paths.token(id)))
-      .catch((error: unknown) => {
-        if (isZooKeeperError(error, 'noNode')) return undefined
-        throw error
-      })
-    let facts: TokenFacts | undefined
-    try {
-      facts = node && decodeToken(id, node.data)
-    } catch (error) {
-      if (!(error instanceof ZnodeError)) throw error
-      this.#log.error('a delegation token cannot be read, so nobody can log in with it. Delete its znode and create another one', { error })
-    }
+  #received(id: string, facts: TokenFacts | undefined): void {
     if (facts) return void this.#tokens.set(id, this.#withSecret(facts))
     this.#tokens.delete(id)
     for (const key of this.#credentials.keys()) if (key.endsWith(` ${id}`)) this.#credentials.delete(key)

@@ -1,19 +1,18 @@
-/** SCRAM credentials of users. ZooKeeper has them in the same znode as the user's quotas, and all brokers of the cluster share them. */
+/** SCRAM credentials of users. They are in the same configuration as the user's quotas, and all brokers of the cluster share them. */
 import type { Logger } from '../../host/host.ts'
 import { decodeCredential, scramMechanisms, type ScramCredential, type ScramMechanism } from '../../security/scram.ts'
-import type { KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
-import { sanitize } from '../metadata/zookeeper/znode-paths.ts'
+import { UnreadableError } from '../metadata/store-errors.ts'
+import { sanitize, isUser, type ConfigStore } from '../metadata/config-store.ts'
 
 export class ScramCredentials {
-  readonly #zookeeper: Pick<KafkaZooKeeper, 'entityConfigs'>
+  readonly #configs: Pick<ConfigStore, 'all'>
   readonly #log: Logger
-  /** By the name of the user's znode, then by mechanism. */
+  /** By the user's sanitized name, then by mechanism. */
   readonly #users = new Map<string, ReadonlyMap<string, ScramCredential>>()
   #loading: Promise<void> | undefined
 
-  constructor(zookeeper: Pick<KafkaZooKeeper, 'entityConfigs'>, logger: Logger) {
-    this.#zookeeper = zookeeper
+  constructor(configs: Pick<ConfigStore, 'all'>, logger: Logger) {
+    this.#configs = configs
     this.#log = logger.named('kafka.security')
   }
 
@@ -34,7 +33,7 @@ export class ScramCredentials {
     this.#users.set(entity, credentials)
   }
 
-  /** The first call reads the credentials of all users. Rejects if ZooKeeper cannot be read; the next call tries again. */
+  /** The first call reads the credentials of all users. Rejects if the store cannot be read; the next call tries again. */
   async of(user: string, { name }: ScramMechanism): Promise<ScramCredential | undefined> {
     await this.load()
     return this.#users.get(sanitize(user))?.get(name)
@@ -46,10 +45,10 @@ export class ScramCredentials {
     }))
   }
   async #load(): Promise<void> {
-    for (const [entity, config] of await this.#zookeeper.entityConfigs('users')) {
+    for (const [entity, config] of await this.#configs.all('users', isUser)) {
       // What `set` received meanwhile is newer.
       if (this.#users.has(entity)) continue
-      if (config instanceof ZnodeError)
+      if (config instanceof UnreadableError)
         this.#log.error('the credentials of a user cannot be read, so the user cannot log in. Set them again with kafka-configs.sh', {
           error: config,
         })

@@ -1,10 +1,10 @@
-/** The passwords among the dynamic settings of a broker. In ZooKeeper they are encrypted with the broker's secret. */
+/** The passwords among the dynamic settings of a broker. They are stored encrypted with the broker's secret. */
 import type { Logger, Random } from '../../host/host.ts'
 import { decodePassword, encodePassword, PasswordEncoderError } from '../../security/password-encoder.ts'
 import type { BrokerConfig } from '../config/broker-configs.ts'
 import { isPassword } from '../config/broker-settings.ts'
-import { MigrationError, type KafkaZooKeeper } from '../metadata/zookeeper/kafka-zookeeper.ts'
-import { ZnodeError } from '../metadata/zookeeper/znode-json.ts'
+import { MigrationError, UnreadableError, unreadable } from '../metadata/store-errors.ts'
+import type { ConfigStore } from '../metadata/config-store.ts'
 
 type Entries = Readonly<Record<string, string>>
 type Encoding = Pick<
@@ -28,15 +28,15 @@ export class StoredPasswords {
   /** The entries with readable passwords. Those that cannot be decrypted are left out, and named with the reason. */
   async read(stored: Entries): Promise<{ entries: Entries; unreadable: readonly string[] }> {
     const entries: Record<string, string> = {}
-    const unreadable: string[] = []
+    const reasons: string[] = []
     for (const [key, text] of Object.entries(stored))
       try {
         entries[key] = isPassword(key) ? await this.#decoded(text) : text
       } catch (error) {
         if (!(error instanceof PasswordEncoderError)) throw error
-        unreadable.push(`${key} cannot be decrypted: ${error.message}`)
+        reasons.push(`${key} cannot be decrypted: ${error.message}`)
       }
-    return { entries, unreadable }
+    return { entries, unreadable: reasons }
   }
   /** The entries as they are stored. Throws a PasswordEncoderError without a secret. */
   async encrypted(entries: Entries): Promise<Record<string, string>> {
@@ -45,11 +45,11 @@ export class StoredPasswords {
     return stored
   }
   /** Encrypts with the new secret what the old one had encrypted. Also after that the old secret may still be set. */
-  async renew(zookeeper: Pick<KafkaZooKeeper, 'readableConfig' | 'setEntityConfig'>, brokerId: number, log: Logger): Promise<void> {
+  async renew(configs: ConfigStore, brokerId: number, log: Logger): Promise<void> {
     const { 'password.encoder.secret': secret, 'password.encoder.old.secret': old } = this.#encoding
     if (secret === null || old === null) return
-    const stored = await zookeeper.readableConfig('brokers', String(brokerId))
-    if (stored instanceof ZnodeError) return
+    const stored = await configs.get('brokers', String(brokerId)).catch(unreadable)
+    if (stored instanceof UnreadableError) return
     const renewed: Record<string, string> = {}
     for (const key of Object.keys(stored).filter(isPassword)) {
       const password = await decodePassword(stored[key], old).catch(() => undefined)
@@ -58,7 +58,7 @@ export class StoredPasswords {
     const keys = Object.keys(renewed)
     if (keys.length === 0) return
     try {
-      await zookeeper.setEntityConfig('brokers', String(brokerId), { ...stored, ...renewed }, { mayBeDown: true })
+      await configs.rewrite('brokers', String(brokerId), { ...stored, ...renewed })
       log.info('passwords in ZooKeeper are encrypted with the new secret', { keys })
     } catch (error) {
       if (!(error instanceof MigrationError)) throw error

@@ -16,15 +16,15 @@ function linksAmong(on: Host = host): {
 } {
   const metadata = new MetadataCache()
   const alive = (ports: Readonly<Record<number, number>>): void =>
-    metadata.update({
+    metadata.apply({
       controllerId: 0,
-      liveBrokers: Object.entries(ports).map(([id, port]) => ({
+      brokers: Object.entries(ports).map(([id, port]) => ({
         id: Number(id),
         rack: null,
-        endpoints: [{ listener: 'PLAINTEXT', host: '127.0.0.1', port, securityProtocol: 0 }],
+        endpoints: new Map([['PLAINTEXT', { host: '127.0.0.1', port }]]),
       })),
-      topicStates: [],
-    } as never)
+      topics: [],
+    })
   const links = new BrokerLinks(on, { clientId: 'broker-9-test', metadata, interBrokerListener: 'PLAINTEXT', timeoutMs: 20_000 })
   return { links, alive, ask: (brokerId) => links.send(brokerId, WriteTxnMarkers, markers, 1) }
 }

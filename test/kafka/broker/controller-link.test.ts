@@ -12,15 +12,15 @@ const never = new Promise<Reaction>(() => {})
 function linkAmong(brokers: readonly FakeBroker[]): { link: ControllerLink; ruledBy: (controllerId: number) => void } {
   const metadata = new MetadataCache()
   const ruledBy = (controllerId: number): void =>
-    metadata.update({
+    metadata.apply({
       controllerId,
-      liveBrokers: brokers.map(({ port }, id) => ({
+      brokers: brokers.map(({ port }, id) => ({
         id,
         rack: null,
-        endpoints: [{ listener: 'PLAINTEXT', host: '127.0.0.1', port, securityProtocol: 0 }],
+        endpoints: new Map([['PLAINTEXT', { host: '127.0.0.1', port }]]),
       })),
-      topicStates: [],
-    } as never)
+      topics: [],
+    })
   const link = new ControllerLink(host, {
     brokerId: 9,
     controller: { isActive: false } as Controller,

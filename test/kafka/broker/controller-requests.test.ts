@@ -23,7 +23,7 @@ afterAll(() => brokers?.stopAll())
 const epochs = async () => ({
   controllerId: 1,
   controllerEpoch: broker.services.controller.epoch,
-  brokerEpoch: (await broker.services.zookeeper.broker(1))!.epoch,
+  brokerEpoch: (await broker.services.stores.membership.broker(1))!.epoch,
 })
 type State = RequestTo<typeof LeaderAndIsr>['topicStates']
 const otherId = 'l6eYaCzdRvid3t-1JT-3_g'

@@ -1,5 +1,6 @@
 /** Responses about topics that are not in the broker's metadata yet, or are deleted during the request. */
 import { expect, test } from 'vitest'
+import { changeSetOf } from '../../../src/kafka/broker/controller-requests.ts'
 import { Dispatcher } from '../../../src/kafka/broker/dispatch.ts'
 import type { ConnectionFacts, Handler } from '../../../src/kafka/broker/handler.ts'
 import { fetch } from '../../../src/kafka/broker/handlers/fetch.ts'
@@ -7,7 +8,7 @@ import { metadata } from '../../../src/kafka/broker/handlers/metadata.ts'
 import { FetchSessions } from '../../../src/kafka/broker/fetch-sessions.ts'
 import type { BrokerServices } from '../../../src/kafka/broker/services.ts'
 import { MetadataCache } from '../../../src/kafka/metadata/metadata-cache.ts'
-import { leaderDuringDelete } from '../../../src/kafka/metadata/zookeeper/partition-state-znode.ts'
+import { leaderDuringDelete } from '../../../src/kafka/metadata/partition-state.ts'
 import type { Api } from '../../../src/kafka/protocol/api.ts'
 import { CreateTopics } from '../../../src/kafka/protocol/create-topics.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
@@ -73,11 +74,16 @@ function started({
 }
 
 const told = (cache: MetadataCache, state: object) =>
-  cache.update({
-    controllerId: 1,
-    liveBrokers: [{ id: 1, rack: null, endpoints }],
-    topicStates: [{ topicName: 't', topicId: idOfT, partitionStates: [state] }],
-  } as unknown as Parameters<MetadataCache['update']>[0])
+  cache.apply(
+    changeSetOf(
+      {
+        controllerId: 1,
+        liveBrokers: [{ id: 1, rack: null, endpoints }],
+        topicStates: [{ topicName: 't', topicId: idOfT, partitionStates: [state] }],
+      } as unknown as Parameters<typeof changeSetOf>[0],
+      cache,
+    ),
+  )
 
 test('a Metadata request before the first UpdateMetadata waits for it', async () => {
   const { cache, describe } = started()

@@ -12,6 +12,7 @@ import { ZooKeeperServer } from '../../../src/zookeeper/server/server.ts'
 import { ZooKeeperClient } from '../../../src/zookeeper/client/client.ts'
 import { freePort } from '../../free-port.ts'
 import { eventually, testHost } from '../../zookeeper/client/service.ts'
+import { zooKeeperOf } from './zookeeper-of.ts'
 
 let folder: string
 let zookeeper: ZooKeeperServer
@@ -103,7 +104,7 @@ test('a broker whose session has expired registers again and is elected again, a
   const thief = await ZooKeeperClient.connect(testHost, {
     connect: `127.0.0.1:${zookeeper.port}`,
     sessionTimeoutMs: 30_000,
-    session: services.zookeeper.sessions.client.session,
+    session: zooKeeperOf(services).sessions.client.session,
   })
   await thief.close()
   expect(await leadersOf(ottla, 'before')).toEqual([0, 0])

@@ -9,6 +9,7 @@ import { DescribeConfigs } from '../../../src/kafka/protocol/describe-configs.ts
 import { Fetch } from '../../../src/kafka/protocol/fetch.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
 import { seededRandom } from '../../../src/simulation/random.ts'
+import { zooKeeperOf } from '../broker/zookeeper-of.ts'
 import { Brokers, until } from './brokers.ts'
 
 let brokers: Brokers
@@ -128,7 +129,7 @@ test(
     brokers = await Brokers.start([1], { logger })
     await brokers.createTopic('damaged', { replicas: [1], configs: { 'cleanup.policy': 'compact' } })
     await brokers.createTopic('other', { replicas: [1] })
-    const { zookeeper } = brokers.broker(1).services
+    const zookeeper = zooKeeperOf(brokers.broker(1).services)
     const spoil = (path: string) => zookeeper.run((zk) => zk.setData(path, '{"version":1,"config":'))
     const configOf = (topic: string) => brokers.broker(1).services.logs.get(topic, 0)!.config
     // While the broker runs, it keeps the last valid configuration. An invalid notification does not block later ones.
@@ -165,8 +166,8 @@ test(
     for (const path of ['/config/topics/damaged', '/config/changes/', '/config/brokers/1'])
       expect(said.some((line) => line.includes(path))).toBe(true)
     // After a new configuration is written, it applies.
-    await brokers.broker(1).services.zookeeper.setEntityConfig('topics', 'damaged', { 'cleanup.policy': 'compact' })
-    await brokers.broker(1).services.zookeeper.notifyConfigChange({ type: 'topics', entity: 'damaged' })
+    await zooKeeperOf(brokers.broker(1).services).setEntityConfig('topics', 'damaged', { 'cleanup.policy': 'compact' })
+    await zooKeeperOf(brokers.broker(1).services).notifyConfigChange({ type: 'topics', entity: 'damaged' })
     await until(() => configOf('damaged').cleanupPolicy.includes('compact'))
   },
 )

@@ -17,6 +17,7 @@ import type { Fields } from '../../../src/wire/schema.ts'
 import { ZooKeeperClient } from '../../../src/zookeeper/client/client.ts'
 import { parseZooCfg } from '../../../src/zookeeper/server/config.ts'
 import { ZooKeeperServer } from '../../../src/zookeeper/server/server.ts'
+import { zooKeeperOf } from '../broker/zookeeper-of.ts'
 
 interface Wires {
   readonly sockets: Set<Connection>
@@ -120,7 +121,7 @@ export class Brokers {
   /** The first part of `kill`. */
   async cut(id: number): Promise<void> {
     const { broker, wires } = this.#members.get(id)!
-    const { client } = broker.services.zookeeper.sessions
+    const { client } = zooKeeperOf(broker.services).sessions
     this.#sessions.set(id, client.session)
     client.abandon()
     this.#members.delete(id)

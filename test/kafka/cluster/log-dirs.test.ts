@@ -192,7 +192,7 @@ test('a broker with a failed directory keeps serving the other one; its offline 
   const reported = await brokers.ask(1, LeaderAndIsr, 7, {
     controllerId: brokers.controllerId,
     controllerEpoch: controller.epoch,
-    brokerEpoch: (await brokers.broker(1).services.zookeeper.broker(1))!.epoch,
+    brokerEpoch: (await brokers.broker(1).services.stores.membership.broker(1))!.epoch,
     topicStates: [{ topicName: 'one', topicId: metadata.topicId('one'), partitionStates: [state] }],
     liveLeaders: [],
   })

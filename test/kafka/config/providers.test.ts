@@ -180,9 +180,9 @@ listener.name.sasl_plaintext.plain.sasl.jaas.config=${module} username="app" pas
 
     const change = ['--alter', '--broker-defaults', '--add-config', `log.retention.ms=${count}`]
     expect(await runTool(kafkaConfigs, [...as(password), ...change])).toMatchObject({ code: 0, err: '' })
-    const { settings, zookeeper } = ottla.broker.services
+    const { settings, stores } = ottla.broker.services
     expect(settings.values['log.retention.ms']).toBe(7)
-    expect(await zookeeper.entityConfig('brokers', '<default>')).toEqual({ 'log.retention.ms': count })
+    expect(await stores.configs.get('brokers', '<default>')).toEqual({ 'log.retention.ms': count })
   } finally {
     await ottla.stop()
   }

@@ -1,6 +1,7 @@
 /** Controllers and brokers with one ZooKeeper, without logs. The controllers' requests to the brokers are recorded and answered. */
 import type { Host } from '../../../src/host/host.ts'
 import { consoleLogger } from '../../../src/host/logger.ts'
+import { changeSetOf } from '../../../src/kafka/broker/controller-requests.ts'
 import { BrokerSettings } from '../../../src/kafka/config/broker-settings.ts'
 import { Controller } from '../../../src/kafka/controller/controller.ts'
 import { BrokerRegistrar } from '../../../src/kafka/metadata/zookeeper/broker-registrar.ts'
@@ -32,7 +33,7 @@ export class TestBroker {
     this.reported.push({ api: api.name, request })
     const errorOf = (topic: string, index: number): number => this.errors.get(`${topic}-${index}`) ?? 0
     if (api.key === UpdateMetadata.key) {
-      this.metadata.update(request as RequestOf<typeof UpdateMetadata>)
+      this.metadata.apply(changeSetOf(request as RequestOf<typeof UpdateMetadata>, this.metadata))
       return { errorCode: 0 }
     }
     if (api.key === LeaderAndIsr.key) {

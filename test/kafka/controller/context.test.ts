@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ControllerContext } from '../../../src/kafka/controller/controller-context.ts'
-import { assigned } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { assigned } from '../../../src/kafka/metadata/topic-store.ts'
 
 test('a controller whose ZooKeeper session was replaced does not treat its broker as restarted', () => {
   const context = new ControllerContext()

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest'
-import { assigned } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { assigned } from '../../../src/kafka/metadata/topic-store.ts'
 import { paths } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 import type { KafkaZooKeeper } from '../../../src/kafka/metadata/zookeeper/kafka-zookeeper.ts'
 import type { RequestOf } from '../../../src/kafka/protocol/api.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { judge } from '../../../src/kafka/controller/alter-partition.ts'
 import { electFirst, electForShutdown, electOffline, electPreferred, withoutReplica } from '../../../src/kafka/controller/elections.ts'
-import type { PartitionState } from '../../../src/kafka/metadata/zookeeper/partition-state-znode.ts'
+import type { PartitionState } from '../../../src/kafka/metadata/partition-state.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
 
 const state = (more: Partial<PartitionState> = {}): PartitionState => ({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { KafkaZooKeeper } from '../../../src/kafka/metadata/zookeeper/kafka-zookeeper.ts'
-import { assigned } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { assigned } from '../../../src/kafka/metadata/topic-store.ts'
 import { eventually, testHost } from '../../zookeeper/client/service.ts'
 import { TestCluster } from './cluster.ts'
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from 'vitest'
-import { assigned, movedTo, originOf, targetOf, type Assignment } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { assigned, movedTo, originOf, targetOf, type Assignment } from '../../../src/kafka/metadata/topic-store.ts'
 import { paths } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 import { errors } from '../../../src/kafka/protocol/errors.ts'
 import type { RequestOf } from '../../../src/kafka/protocol/api.ts'

@@ -4,10 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { BrokerRegistrar, RegistrationRefusedError, sessionFileName } from '../../../src/kafka/metadata/zookeeper/broker-registrar.ts'
-import { ConfigChanges } from '../../../src/kafka/metadata/zookeeper/zookeeper-configs.ts'
+import { ZooKeeperConfigs } from '../../../src/kafka/metadata/zookeeper/zookeeper-configs.ts'
 import { ControllerMovedError, ControllerZooKeeper } from '../../../src/kafka/metadata/zookeeper/controller-zookeeper.ts'
-import { KafkaZooKeeper, NoControllerError } from '../../../src/kafka/metadata/zookeeper/kafka-zookeeper.ts'
-import { assigned, encodeTopic } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
+import { NoControllerError } from '../../../src/kafka/metadata/store-errors.ts'
+import { KafkaZooKeeper } from '../../../src/kafka/metadata/zookeeper/kafka-zookeeper.ts'
+import { assigned } from '../../../src/kafka/metadata/topic-store.ts'
+import { encodeTopic } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
 import { paths } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 import { eventually, startService, testHost, type Service } from '../../zookeeper/client/service.ts'
 
@@ -177,12 +179,8 @@ test('configurations are written only while there is a controller, and listeners
   await zookeeper.setEntityConfig('topics', 't', { 'retention.ms': '1' })
   await zookeeper.notifyConfigChange({ type: 'topics', entity: 't' })
   const heard: string[] = []
-  const changes = new ConfigChanges(
-    testHost,
-    zookeeper,
-    ({ type, entity }, overrides) => void heard.push(`${type}/${entity} ${JSON.stringify(overrides)}`),
-  )
-  await changes.start()
+  const changes = new ZooKeeperConfigs(testHost, zookeeper)
+  await changes.follow(({ type, entity }, overrides) => void heard.push(`${type}/${entity} ${JSON.stringify(overrides)}`))
   expect(heard).toEqual(['topics/t {"retention.ms":"1"}'])
   await zookeeper.setEntityConfig('topics', 't', {})
   await zookeeper.notifyConfigChange({ type: 'topics', entity: 't' })
@@ -196,8 +194,8 @@ test('configurations are written only while there is a controller, and listeners
 test('changes of configurations are received after their list was deleted and its numbers begin again', async () => {
   const zookeeper = await connect()
   const heard: string[] = []
-  const [changes, others] = [1, 2].map((id) => new ConfigChanges(testHost, zookeeper, ({ entity }) => void heard.push(`${id} ${entity}`)))
-  for (const each of [changes, others]) await each.start()
+  const [changes, others] = [1, 2].map(() => new ZooKeeperConfigs(testHost, zookeeper))
+  for (const [index, each] of [changes, others].entries()) await each.follow(({ entity }) => void heard.push(`${index + 1} ${entity}`))
   for (const entity of ['a', 'b', 'c']) await changes.announce({ type: 'topics', entity })
   // A znode with an invalid name does not hide others either.
   await zookeeper.run((zk) => zk.create(`${paths.configChanges}/config_change_9999999999`, '{"version":2,"entity_path":"topics/d"}'))
@@ -243,11 +241,11 @@ test('a change returns when it is in force on this broker, or after a timeout', 
   const handled: string[] = []
   let open = (): void => {}
   const shut = new Promise<void>((resolve) => (open = resolve))
-  const following = new ConfigChanges(testHost, zookeeper, async ({ entity }) => {
+  const following = new ZooKeeperConfigs(testHost, zookeeper)
+  await following.follow(async ({ entity }) => {
     await new Promise((resolve) => setImmediate(resolve))
     handled.push(entity)
   })
-  await following.start()
   await Promise.all([following.announce({ type: 'topics', entity: 'one' }), following.announce({ type: 'topics', entity: 'other' })])
   expect(handled.toSorted()).toEqual(['one', 'other'])
   await following.stop()
@@ -257,8 +255,8 @@ test('a change returns when it is in force on this broker, or after a timeout', 
 
   let fire = (): void => {}
   const timers = { ...testHost.timers, set: (_: number, run: () => void) => ((fire = run), { cancel() {} }) }
-  const stuck = new ConfigChanges({ ...testHost, timers }, zookeeper, ({ entity }) => (entity === 'stuck' ? shut : undefined))
-  await stuck.start()
+  const stuck = new ZooKeeperConfigs({ ...testHost, timers }, zookeeper)
+  await stuck.follow(({ entity }) => (entity === 'stuck' ? shut : undefined))
   const announced = stuck.announce({ type: 'topics', entity: 'stuck' }).then(() => 'answered')
   expect(await Promise.race([announced, following.announce({ type: 'topics', entity: 'meanwhile' }).then(() => 'not yet')])).toBe('not yet')
   fire()

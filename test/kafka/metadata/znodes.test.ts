@@ -23,7 +23,8 @@ import {
 } from '../../../src/kafka/metadata/zookeeper/config-znodes.ts'
 import { decodePartitionState, encodePartitionState } from '../../../src/kafka/metadata/zookeeper/partition-state-znode.ts'
 import { decodeTopic, encodeTopic } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
-import { desanitize, sanitize, sequenceOf } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
+import { desanitize, sanitize } from '../../../src/kafka/metadata/config-store.ts'
+import { sequenceOf } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
 
 // From the tree of an Apache Kafka 3.9.1 cluster of three brokers on Apache ZooKeeper 3.8.4; one node of each kind.
 const recorded = `

@@ -71,7 +71,7 @@ test('a broker gets its certificate and password before it starts, changes them,
     ottla = await start(settings)
     try {
       expect(await inUse(ottla)).toBe('alice')
-      const stored = await ottla.broker.services.zookeeper.entityConfig('brokers', '1')
+      const stored = await ottla.broker.services.stores.configs.get('brokers', '1')
       expect(stored[`${keyStore}.password`]).toMatch(/encryptedPassword:/)
     } finally {
       await ottla.stop()

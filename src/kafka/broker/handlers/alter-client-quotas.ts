@@ -1,7 +1,7 @@
 /** AlterClientQuotas: sets and removes quotas. Each entity has a result of its own. */
 import { AlterClientQuotas, type AlterClientQuotasRequest } from '../../protocol/alter-client-quotas.ts'
 import { errors } from '../../protocol/errors.ts'
-import { altered, nodeOf, type QuotaRefusal } from '../quota-requests.ts'
+import { altered, configOf, type QuotaRefusal } from '../quota-requests.ts'
 import { notWritten } from '../config-resources.ts'
 import { handler } from '../handler.ts'
 import { onCluster } from '../rights.ts'
@@ -17,7 +17,7 @@ export const alterClientQuotas = handler({
   }),
   async answer({ entries, validateOnly }, { broker }) {
     const answers = []
-    // In sequence, because two alterations may read and write the same znode.
+    // In sequence, because two alterations may read and write the same configuration.
     for (const alteration of entries) {
       const { code, message } = await alter(broker, alteration, validateOnly).catch(notWritten)
       answers.push({ errorCode: code, errorMessage: code === 0 ? null : message, entity: alteration.entity })
@@ -27,13 +27,12 @@ export const alterClientQuotas = handler({
 })
 
 async function alter(broker: BrokerServices, { entity, ops }: Alteration, validateOnly: boolean): Promise<QuotaRefusal> {
-  const node = nodeOf(entity)
-  if ('code' in node) return node
-  const { type, name } = node
-  const after = altered(type, await broker.zookeeper.entityConfig(type, name), ops)
+  const stored = configOf(entity)
+  if ('code' in stored) return stored
+  const { type, entity: name } = stored
+  const after = altered(type, await broker.stores.configs.get(type, name), ops)
   if ('code' in after) return after
   if (validateOnly) return errors.none
-  await broker.zookeeper.setEntityConfig(type, name, after.config)
-  await broker.configChanges.announce({ type, entity: name })
+  await broker.stores.configs.set(type, name, after.config)
   return errors.none
 }

@@ -2,13 +2,13 @@
  * AlterUserScramCredentials: the controller stores and removes credentials. All changes of a user are made, or none.
  */
 import { credentialOf, encodeCredential, iterationsMin, scramMechanisms as mechanisms } from '../../../security/scram.ts'
-import { sanitize } from '../../metadata/zookeeper/znode-paths.ts'
+import { sanitize, type ConfigStore } from '../../metadata/config-store.ts'
+import { inBatches } from '../../metadata/in-batches.ts'
 import { AlterUserScramCredentials, type AlterUserScramCredentialsRequest } from '../../protocol/alter-user-scram-credentials.ts'
 import { errors, type KafkaError } from '../../protocol/errors.ts'
 import { notWritten } from '../config-resources.ts'
 import { handler } from '../handler.ts'
 import { onCluster } from '../rights.ts'
-import type { BrokerServices } from '../services.ts'
 
 /** A higher number would make every login slow. */
 const iterationsMax = 16_384
@@ -26,19 +26,15 @@ export const alterUserScramCredentials = handler({
   }),
   async answer(request, { broker }) {
     const { isActive } = broker.controller
-    const results = await broker.zookeeper.each(usersOf(request), async (user) => {
-      const { code, message } = isActive ? await alter(broker, user, request).catch(notWritten) : errors.notController
+    const results = await inBatches(usersOf(request), async (user) => {
+      const { code, message } = isActive ? await alter(broker.stores.configs, user, request).catch(notWritten) : errors.notController
       return { user, errorCode: code, errorMessage: code === 0 ? '' : message }
     })
     return { results }
   },
 })
 
-async function alter(
-  { zookeeper, configChanges }: BrokerServices,
-  user: string,
-  request: AlterUserScramCredentialsRequest,
-): Promise<Verdict> {
+async function alter(configs: ConfigStore, user: string, request: AlterUserScramCredentialsRequest): Promise<Verdict> {
   const refused = ({ code }: KafkaError, message: string): Verdict => ({ code, message })
   const deletions = request.deletions.filter(({ name }) => name === user)
   const upsertions = request.upsertions.filter(({ name }) => name === user)
@@ -50,7 +46,7 @@ async function alter(
   if (new Set(named).size < named.length)
     return refused(errors.duplicateResource, 'A user credential cannot be altered twice in the same request')
   const entity = sanitize(user)
-  const config = { ...(await zookeeper.entityConfig('users', entity)) }
+  const config = { ...(await configs.get('users', entity)) }
   for (const { mechanism } of deletions) {
     const { name } = mechanisms.get(mechanism)!
     if (config[name] === undefined) return refused(errors.resourceNotFound, 'Attempt to delete a user credential that does not exist')
@@ -60,7 +56,6 @@ async function alter(
     const mechanism = mechanisms.get(upsertion.mechanism)!
     config[mechanism.name] = encodeCredential(credentialOf(mechanism, upsertion))
   }
-  await zookeeper.setEntityConfig('users', entity, config)
-  await configChanges.announce({ type: 'users', entity })
+  await configs.set('users', entity, config)
   return errors.none
 }

@@ -11,6 +11,6 @@ export const describeClientQuotas = handler({
   async answer(request, { broker }) {
     const refused = refusalOfFilter(request.components)
     if (refused) return { errorCode: refused.code, errorMessage: refused.message, entries: null }
-    return { errorCode: 0, errorMessage: '', entries: await describeQuotas(broker.zookeeper, request) }
+    return { errorCode: 0, errorMessage: '', entries: await describeQuotas(broker.stores.configs, request) }
   },
 })

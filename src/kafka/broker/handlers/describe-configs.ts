@@ -1,15 +1,14 @@
 /** DescribeConfigs: the configurations of topics and brokers. v1 adds sources and synonyms, v3 types and documentation. */
+import { UnreadableError } from '../../metadata/store-errors.ts'
 import type { RequestOf, ResponseTo } from '../../protocol/api.ts'
 import { DescribeConfigs } from '../../protocol/describe-configs.ts'
 import { errors, type KafkaError } from '../../protocol/errors.ts'
 import { configSources, type DescribedConfig } from '../../config/broker-settings.ts'
 import { subjectIn } from '../../history/event.ts'
 import { topicNameFault } from '../../protocol/topic-names.ts'
-import { ZnodeError } from '../../metadata/zookeeper/znode-json.ts'
 import { describeLoggers, refuseLoggersOf } from '../broker-loggers.ts'
-import { brokerOf, nameOfType, resourceTypes } from '../config-resources.ts'
+import { brokerOf, nameOfType, resourceTypes, rightOn } from '../config-resources.ts'
 import { handler, type RequestContext } from '../handler.ts'
-import { rightOn } from '../config-resources.ts'
 
 type Request = RequestOf<typeof DescribeConfigs>
 type Answer = ResponseTo<typeof DescribeConfigs>['results'][number]
@@ -37,7 +36,7 @@ export const describeConfigs = handler({
 
 async function describe(resource: Request['resources'][number], request: Request, { broker }: RequestContext): Promise<Answer> {
   const { resourceType, resourceName, configurationKeys } = resource
-  const { settings, metadata, zookeeper } = broker
+  const { settings, metadata, stores } = broker
   const refused = ({ code, message }: Pick<KafkaError, 'code' | 'message'>): Answer => ({
     errorCode: code,
     errorMessage: message,
@@ -59,12 +58,12 @@ async function describe(resource: Request['resources'][number], request: Request
       if (!metadata.topic(resourceName))
         return refused({ code: errors.unknownTopicOrPartition.code, message: `The topic '${resourceName}' does not exist.` })
       try {
-        return found(settings.describeTopic(Object.entries(await zookeeper.entityConfig('topics', resourceName)), configurationKeys))
+        return found(settings.describeTopic(Object.entries(await stores.configs.get('topics', resourceName)), configurationKeys))
       } catch (error) {
-        if (!(error instanceof ZnodeError)) throw error
+        if (!(error instanceof UnreadableError)) throw error
         return refused({
           code: errors.invalidConfig.code,
-          message: `${error.message}. Correct the znode, or delete it to give the topic the defaults`,
+          message: `${error.message}. Correct the ${error.entryKind}, or delete it to give the topic the defaults`,
         })
       }
     }

@@ -81,7 +81,7 @@ async function inZooKeeper(request: Request, context: RequestContext): Promise<R
     commits.map(async ({ topic, partition, commit }) => {
       if ((commit.committedMetadata?.length ?? 0) > metadataMax) return errors.offsetMetadataTooLarge.code
       try {
-        await broker.zookeeper.setCommittedOffset(request.groupId, topic, partition, commit.committedOffset)
+        await broker.oldOffsets.setCommittedOffset(request.groupId, topic, partition, commit.committedOffset)
         return 0
       } catch (error) {
         broker.host.logger

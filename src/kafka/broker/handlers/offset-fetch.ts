@@ -91,7 +91,7 @@ async function fromZooKeeper({ groupId, topics }: Request, context: RequestConte
       if (!context.may('DESCRIBE', 'TOPIC', topic)) answer = none(errors.topicAuthorizationFailed.code)
       else if (broker.metadata.partition(topic, partition))
         try {
-          const offset = await broker.zookeeper.committedOffset(groupId, topic, partition)
+          const offset = await broker.oldOffsets.committedOffset(groupId, topic, partition)
           if (offset !== undefined) answer = { ...none(0), committedOffset: offset }
         } catch (error) {
           broker.host.logger

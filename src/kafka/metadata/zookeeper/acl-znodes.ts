@@ -1,24 +1,8 @@
 /** The znodes of ACLs: one for each resource, and the notifications about their changes. */
-import { operations, resourceTypes, type Operation, type ResourceType } from '../../protocol/acls.ts'
+import { operations, resourceTypes, type ResourceType } from '../../protocol/acls.ts'
+import type { Acl, AclPattern, AclResource } from '../acl-store.ts'
 import { asInteger, asList, asObject, asText, encodeZnode, parseZnode, ZnodeError } from './znode-json.ts'
 import { paths } from './znode-paths.ts'
-
-export const aclPatterns = ['LITERAL', 'PREFIXED'] as const
-export type AclPattern = (typeof aclPatterns)[number]
-/** `PREFIXED` stands for every resource whose name begins like this, and the literal name `*` for all. */
-export interface AclResource {
-  readonly type: ResourceType
-  readonly pattern: AclPattern
-  readonly name: string
-}
-export interface Acl {
-  /** `User:NAME`, or `User:*` for everyone. */
-  readonly principal: string
-  /** An address, or `*` for every one. */
-  readonly host: string
-  readonly operation: Operation
-  readonly permission: 'ALLOW' | 'DENY'
-}
 
 /** `TRANSACTIONAL_ID` is `TransactionalId` in paths and znodes. */
 const camel = (name: string): string => name.toLowerCase().replace(/(?:^|_)(\w)/g, (_, letter: string) => letter.toUpperCase())

@@ -8,10 +8,11 @@
 import type { Host, Logger, Timer } from '../../../host/host.ts'
 import { ZooKeeperClient } from '../../../zookeeper/client/client.ts'
 import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
-import { encodeBroker, type BrokerRegistration } from './broker-znode.ts'
+import type { BrokerRegistration, Member, Registrar } from '../membership.ts'
+import { encodeBroker } from './broker-znode.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { paths } from './znode-paths.ts'
-import type { ZooKeeperSessionOptions } from './zookeeper-sessions.ts'
+import { ignore, type ZooKeeperSessionOptions } from './zookeeper-sessions.ts'
 
 export const sessionFileName = 'zookeeper-session.json'
 /** The delay after a failed attempt to register in the same session. */
@@ -20,17 +21,13 @@ const againMs = 1_000
 /** The broker cannot be registered, because another one has its id or its address. */
 export class RegistrationRefusedError extends Error {}
 
-interface RegistrarOptions {
+interface RegistrarOptions extends Member {
   readonly zookeeper: KafkaZooKeeper
   /** The options of the current session, to take over the old one. */
   readonly connection: ZooKeeperSessionOptions
-  /** A log directory that this process has locked. Without one, an old session has to expire. */
-  readonly directory: string | undefined
-  /** The data to register. Called for each registration. */
-  readonly registration: () => Omit<BrokerRegistration, 'timestampMs'>
 }
 
-export class BrokerRegistrar {
+export class BrokerRegistrar implements Registrar {
   readonly #host: Host
   readonly #log: Logger
   readonly #options: RegistrarOptions
@@ -107,11 +104,7 @@ export class BrokerRegistrar {
     const { id } = this.#options.registration()
     const path = paths.broker(id)
     try {
-      const node = await zookeeper
-        .run((zk) => zk.getData(path, { watch: () => void this.#lookAfter(watch, session) }))
-        .catch((error: unknown) => {
-          if (!isZooKeeperError(error, 'noNode')) throw error
-        })
+      const node = await zookeeper.dataOf(path, () => void this.#lookAfter(watch, session))
       if (isOver()) return
       if (!node) {
         this.#log.error('another program has deleted the registration of this broker; registering again', { path })
@@ -162,11 +155,7 @@ export class BrokerRegistrar {
       }
       if (stat.ephemeralOwner !== this.#lastSession) throw await this.#refusalOf(registration.id, stat.ephemeralOwner)
       // An earlier session of this process has left it behind.
-      await zookeeper
-        .run((zk) => zk.delete(path))
-        .catch((error: unknown) => {
-          if (!isZooKeeperError(error, 'noNode')) throw error
-        })
+      await zookeeper.run((zk) => zk.delete(path)).catch(ignore('noNode'))
     }
   }
   async #refusalOf(id: number, owner: bigint): Promise<RegistrationRefusedError> {

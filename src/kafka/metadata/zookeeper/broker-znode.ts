@@ -1,25 +1,7 @@
 /** `/brokers/ids/<id>`: the registration of a broker. Versions 1 to 5 are read, 5 is written. */
-import { paths } from './znode-paths.ts'
+import { securityProtocols, type BrokerRegistration, type Endpoint, type SecurityProtocol } from '../membership.ts'
 import { asInteger, asObject, asText, encodeZnode, parseZnode, ZnodeError } from './znode-json.ts'
-
-/** Ids of the security protocols in UpdateMetadata. */
-export const securityProtocols = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_SSL: 3 } as const
-type SecurityProtocol = keyof typeof securityProtocols
-
-interface Endpoint {
-  readonly listener: string
-  readonly host: string
-  readonly port: number
-  readonly securityProtocol: SecurityProtocol
-}
-export interface BrokerRegistration {
-  readonly id: number
-  readonly endpoints: readonly Endpoint[]
-  readonly rack: string | undefined
-  readonly jmxPort: number
-  /** ms since 1970; −1 if the znode does not contain it. */
-  readonly timestampMs: number
-}
+import { paths } from './znode-paths.ts'
 
 export function encodeBroker({ endpoints, rack, jmxPort, timestampMs }: BrokerRegistration): Buffer {
   const plain = endpoints.find(({ securityProtocol }) => securityProtocol === 'PLAINTEXT')

@@ -1,10 +1,7 @@
 /** `/config/<type>/<entity>` and the notifications in `/config/changes`. */
-import { configTypes, paths, type ConfigType } from './znode-paths.ts'
+import { configTypes, type ConfigType, type ConfigOverrides, type ConfigChange } from '../config-store.ts'
 import { asInteger, asObject, asText, encodeZnode, parseZnode, ZnodeError } from './znode-json.ts'
-
-/** The entity name for the defaults of its type. */
-export const defaultEntity = '<default>'
-export type ConfigOverrides = Readonly<Record<string, string>>
+import { paths } from './znode-paths.ts'
 
 export function encodeEntityConfig(overrides: ConfigOverrides): Buffer {
   return encodeZnode({ version: 1, config: overrides })
@@ -23,11 +20,6 @@ export function decodeEntityConfig(path: string, data: Uint8Array | null): Recor
   )
 }
 
-export interface ConfigChange {
-  readonly type: ConfigType
-  /** As in the path: `t1`, `1`, `<default>`, `u/clients/c`. */
-  readonly entity: string
-}
 export function encodeConfigChange({ type, entity }: ConfigChange): Buffer {
   return encodeZnode({ version: 2, entity_path: `${type}/${entity}` })
 }

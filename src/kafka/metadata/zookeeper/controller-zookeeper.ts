@@ -1,6 +1,9 @@
 /** The controller's election and its writes, which ZooKeeper refuses after another controller was elected. */
-import type { MultiOp, MultiOutcome } from '../../../zookeeper/client/client.ts'
+import type { MultiOp, MultiOutcome, Watcher } from '../../../zookeeper/client/client.ts'
 import { isZooKeeperError, MultiError, type ZooKeeperError } from '../../../zookeeper/client/errors.ts'
+import { inBatches } from '../in-batches.ts'
+import type { PartitionState } from '../partition-state.ts'
+import type { TopicAssignment } from '../topic-store.ts'
 import {
   decodeControllerEpoch,
   decodeLogDirEvent,
@@ -13,11 +16,11 @@ import {
   type WantedReplicas,
 } from './cluster-znodes.ts'
 import type { KafkaZooKeeper, ControllerOwner } from './kafka-zookeeper.ts'
-import { encodePartitionState, type PartitionState } from './partition-state-znode.ts'
-import { decodeTopic, encodeTopic, type TopicAssignment } from './topic-znode.ts'
+import { encodePartitionState } from './partition-state-znode.ts'
+import { decodeTopic, encodeTopic } from './topic-znode.ts'
 import { ZnodeError } from './znode-json.ts'
 import { paths } from './znode-paths.ts'
-import type { Watcher } from '../../../zookeeper/client/client.ts'
+import { ignore } from './zookeeper-sessions.ts'
 
 /** Another broker was elected meanwhile. Nothing was written. */
 export class ControllerMovedError extends Error {
@@ -116,9 +119,9 @@ export class ControllerZooKeeper {
   }
   async #highestEpochOfStates(): Promise<number> {
     const zookeeper = this.#zookeeper
-    const epochs = await zookeeper.each(await zookeeper.topicNames(), async (topic) => {
+    const epochs = await inBatches(await zookeeper.topicNames(), async (topic) => {
       const indexes = (await zookeeper.run((zk) => zk.listChildren(paths.partitions(topic))).catch(ignore('noNode'))) ?? []
-      return zookeeper.each(indexes.map(Number).filter(Number.isInteger), async (index) => {
+      return inBatches(indexes.map(Number).filter(Number.isInteger), async (index) => {
         try {
           return (await zookeeper.partitionState(topic, index))?.controllerEpoch ?? 0
         } catch (error) {
@@ -188,7 +191,7 @@ export class ControllerZooKeeper {
   /** Creates the znodes of new partitions with their first state, one transaction for each topic, so that a single disk flush is enough. */
   async createStates(writes: readonly StateWrite[]): Promise<StateWritten[]> {
     const outcomes = new Map<StateWrite, StateWritten>()
-    await this.#zookeeper.each(chunksByTopic(writes), async (chunk) => {
+    await inBatches(chunksByTopic(writes), async (chunk) => {
       for (const [index, outcome] of (await this.#createTogether(chunk)).entries()) outcomes.set(chunk[index], outcome)
     })
     return writes.map((write) => outcomes.get(write) as StateWritten)
@@ -211,11 +214,11 @@ export class ControllerZooKeeper {
   async #createSingly(writes: readonly StateWrite[]): Promise<StateWritten[]> {
     try {
       await this.#createOnce(paths.partitions(writes[0].topic))
-      await this.#zookeeper.each(writes, ({ topic, partition }) => this.#createOnce(paths.partition(topic, partition)))
+      await inBatches(writes, ({ topic, partition }) => this.#createOnce(paths.partition(topic, partition)))
     } catch (error) {
       return writes.map(() => failed(error))
     }
-    return this.#zookeeper.each(writes, async ({ topic, partition, state }): Promise<StateWritten> => {
+    return inBatches(writes, async ({ topic, partition, state }): Promise<StateWritten> => {
       const path = paths.partitionState(topic, partition)
       const data = encodePartitionState(state)
       try {
@@ -235,7 +238,7 @@ export class ControllerZooKeeper {
    * partitions needs few disk flushes in ZooKeeper. If one state is refused, the others of its transaction are written one by one.
    */
   async updateStates(writes: readonly StateWrite[]): Promise<StateWritten[]> {
-    const outcomes = await this.#zookeeper.each(chunksOf(writes, statesPerMulti), (chunk) => this.#updateTogether(chunk))
+    const outcomes = await inBatches(chunksOf(writes, statesPerMulti), (chunk) => this.#updateTogether(chunk))
     return outcomes.flat()
   }
   async #updateTogether(chunk: readonly StateWrite[]): Promise<StateWritten[]> {
@@ -258,7 +261,7 @@ export class ControllerZooKeeper {
         if (error instanceof ControllerMovedError || !isZooKeeperError(error)) throw error
       }
     }
-    return this.#zookeeper.each(chunk, (write) => this.#updateSingly(write))
+    return inBatches(chunk, (write) => this.#updateSingly(write))
   }
   async #updateSingly({ topic, partition, state }: StateWrite): Promise<StateWritten> {
     const path = paths.partitionState(topic, partition)
@@ -333,7 +336,7 @@ export class ControllerZooKeeper {
   async #deleteTree(path: string): Promise<void> {
     for (;;) {
       const children = (await this.#zookeeper.run((zk) => zk.listChildren(path)).catch(ignore('noNode'))) ?? []
-      await this.#zookeeper.each(children, (child) => this.#deleteTree(`${path}/${child}`))
+      await inBatches(children, (child) => this.#deleteTree(`${path}/${child}`))
       try {
         return void (await this.#checked([{ op: 'delete', path }]).catch(ignore('noNode')))
       } catch (error) {
@@ -345,14 +348,12 @@ export class ControllerZooKeeper {
   /** Unreadable notifications are passed to `damaged` and skipped. They are deleted with the others. */
   async isrChanges(watch: Watcher, damaged: (error: ZnodeError) => void): Promise<{ names: string[]; partitions: TopicPartition[] }> {
     const names = await this.#zookeeper.children(paths.isrChanges, watch)
-    const lists = await this.#zookeeper.each(names, (name) => this.#notification(`${paths.isrChanges}/${name}`, decodePartitions, damaged))
+    const lists = await inBatches(names, (name) => this.#notification(`${paths.isrChanges}/${name}`, decodePartitions, damaged))
     return { names, partitions: lists.flatMap((list) => list ?? []) }
   }
   async logDirEvents(watch: Watcher, damaged: (error: ZnodeError) => void): Promise<{ names: string[]; brokerIds: number[] }> {
     const names = await this.#zookeeper.children(paths.logDirEvents, watch)
-    const events = await this.#zookeeper.each(names, (name) =>
-      this.#notification(`${paths.logDirEvents}/${name}`, decodeLogDirEvent, damaged),
-    )
+    const events = await inBatches(names, (name) => this.#notification(`${paths.logDirEvents}/${name}`, decodeLogDirEvent, damaged))
     return { names, brokerIds: events.flatMap((event) => (event ? [event.brokerId] : [])) }
   }
   async #notification<T>(
@@ -370,7 +371,7 @@ export class ControllerZooKeeper {
     }
   }
   async deleteChildren(path: string, names: readonly string[]): Promise<void> {
-    await this.#zookeeper.each(names, (name) => this.#checked([{ op: 'delete', path: `${path}/${name}` }]).catch(ignore('noNode')))
+    await inBatches(names, (name) => this.#checked([{ op: 'delete', path: `${path}/${name}` }]).catch(ignore('noNode')))
   }
 
   /** Preferred elections requested by old tools; empty if they cannot be read, undefined without the znode. */
@@ -424,10 +425,4 @@ function chunksByTopic(writes: readonly StateWrite[], countMax = 500): StateWrit
 function failed(error: unknown): StateWritten {
   if (error instanceof ControllerMovedError || !isZooKeeperError(error)) throw error
   return { kind: 'failed', error }
-}
-function ignore(...names: Parameters<ZooKeeperError['is']>[0][]): (error: unknown) => undefined {
-  return (error) => {
-    if (isZooKeeperError(error, ...names)) return undefined
-    throw error
-  }
 }

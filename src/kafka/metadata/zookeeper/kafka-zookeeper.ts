@@ -2,11 +2,19 @@
  * Typed access to Kafka's znodes for brokers and tools. Operations are repeated after a lost connection. The controller's writes are in
  * controller-zookeeper.ts.
  */
-import { uuidZero } from '../../../wire/schema.ts'
 import type { Host, Logger } from '../../../host/host.ts'
+import { uuidZero } from '../../../wire/schema.ts'
 import type { ZooKeeperClient, Watcher } from '../../../zookeeper/client/client.ts'
-import { isZooKeeperError, ZooKeeperError } from '../../../zookeeper/client/errors.ts'
-import { decodeBroker, type BrokerRegistration } from './broker-znode.ts'
+import { isZooKeeperError, RequestTooLargeError } from '../../../zookeeper/client/errors.ts'
+import { topicNameFault } from '../../protocol/topic-names.ts'
+import type { ConfigChange, ConfigOverrides, ConfigType } from '../config-store.ts'
+import { inBatches } from '../in-batches.ts'
+import type { Membership, LiveBroker } from '../membership.ts'
+import type { PartitionState } from '../partition-state.ts'
+import { TooLargeError, NoControllerError, MigrationError } from '../store-errors.ts'
+import type { ProducerIdStore, OldOffsetStore } from '../stores.ts'
+import type { TopicAssignment, TopicStore } from '../topic-store.ts'
+import { decodeBroker } from './broker-znode.ts'
 import {
   decodeClusterId,
   decodeController,
@@ -16,29 +24,16 @@ import {
   encodeProducerIds,
   type ControllerNode,
 } from './cluster-znodes.ts'
-import { decodeEntityConfig, encodeConfigChange, encodeEntityConfig, type ConfigChange, type ConfigOverrides } from './config-znodes.ts'
-import { decodePartitionState, type PartitionState } from './partition-state-znode.ts'
-import { topicNameFault } from '../../protocol/topic-names.ts'
-import { decodeTopic, encodeTopic, type TopicAssignment } from './topic-znode.ts'
+import { decodeEntityConfig, encodeConfigChange, encodeEntityConfig } from './config-znodes.ts'
+import { decodePartitionState } from './partition-state-znode.ts'
+import { decodeTopic, encodeTopic, sizeFault } from './topic-znode.ts'
 import { ZnodeError } from './znode-json.ts'
-import { paths, persistentPaths, type ConfigType } from './znode-paths.ts'
-import { makePath, ZooKeeperSessions, type ZooKeeperSessionOptions } from './zookeeper-sessions.ts'
+import { paths, persistentPaths } from './znode-paths.ts'
+import { makePath, ZooKeeperSessions, ignore, type ZooKeeperSessionOptions } from './zookeeper-sessions.ts'
 
-/** The number of concurrent reads. */
-const batchSize = 1_000
 const producerIdBlockLength = 1_000
 /** Higher than all ids that are allocated in order. With 40 random bits of blocks added, the result is still a safe integer. */
 const strangeIds = 2 ** 40
-
-export interface LiveBroker {
-  readonly registration: BrokerRegistration
-  /** The broker epoch, which is the czxid of the znode. */
-  readonly epoch: bigint
-}
-
-/** The cluster has no controller. Configurations cannot be written then, because each write is checked against it since 3.9. */
-export class NoControllerError extends Error {}
-export class MigrationError extends Error {}
 
 /** The content of `/controller` and the kind of its owner. */
 export interface ControllerOwner {
@@ -50,7 +45,8 @@ export interface ControllerOwner {
   readonly isPersistent: boolean
 }
 
-export class KafkaZooKeeper {
+export class KafkaZooKeeper implements TopicStore, ProducerIdStore, Membership, OldOffsetStore {
+  readonly sizeFault = sizeFault
   readonly sessions: ZooKeeperSessions
   readonly #host: Host
   readonly #log: Logger
@@ -104,7 +100,7 @@ export class KafkaZooKeeper {
   async clusterId(): Promise<string> {
     const remedy = `Write {"version":"1","id":"<id>"} there, with the cluster.id from meta.properties in a log directory of this cluster`
     const given = async (): Promise<string | undefined> => {
-      const known = await this.#dataOf(paths.clusterId)
+      const known = await this.dataOf(paths.clusterId)
       const found = known && readable(() => decodeClusterId(known.data))
       if (found instanceof ZnodeError) throw new ZnodeError(paths.clusterId, `cannot be read. ${remedy}`, { cause: found })
       return found
@@ -126,7 +122,7 @@ export class KafkaZooKeeper {
       return id
     } catch (error) {
       if (!isZooKeeperError(error, 'nodeExists')) throw error
-      return decodeClusterId((await this.#dataOf(paths.clusterId))?.data ?? null)
+      return decodeClusterId((await this.dataOf(paths.clusterId))?.data ?? null)
     }
   }
   /**
@@ -145,7 +141,7 @@ export class KafkaZooKeeper {
   /** The ids of registered brokers and of those with replicas, as far as topics can be read. */
   async #knownIds(): Promise<Set<number>> {
     const ids = new Set(await this.brokerIds())
-    await this.each(await this.topicNames(), async (topic) => {
+    await inBatches(await this.topicNames(), async (topic) => {
       try {
         for (const { replicas } of (await this.topic(topic))?.partitions.values() ?? []) for (const id of replicas) ids.add(id)
       } catch (error) {
@@ -160,7 +156,7 @@ export class KafkaZooKeeper {
   }
   /** Undefined when the broker is not registered or its registration cannot be read. */
   async broker(id: number, watch?: Watcher): Promise<LiveBroker | undefined> {
-    const node = await this.#dataOf(paths.broker(id), watch)
+    const node = await this.dataOf(paths.broker(id), watch)
     try {
       return node && { registration: decodeBroker(id, node.data), epoch: node.stat.czxid }
     } catch (error) {
@@ -171,7 +167,7 @@ export class KafkaZooKeeper {
   }
   async brokers(watch?: Watcher): Promise<LiveBroker[]> {
     const ids = await this.brokerIds(watch)
-    return (await this.each(ids, (id) => this.broker(id))).filter((broker) => broker !== undefined)
+    return (await inBatches(ids, (id) => this.broker(id))).filter((broker) => broker !== undefined)
   }
 
   async topicNames(watch?: Watcher): Promise<string[]> {
@@ -180,12 +176,12 @@ export class KafkaZooKeeper {
   /** Undefined for an invalid name, for which there can be no topic. */
   async topic(topic: string, watch?: Watcher): Promise<TopicAssignment | undefined> {
     if (topicNameFault(topic) !== undefined) return undefined
-    const node = await this.#dataOf(paths.topic(topic), watch)
+    const node = await this.dataOf(paths.topic(topic), watch)
     return node && decodeTopic(topic, node.data)
   }
   /** The topics that exist. */
   async topics(topics: Iterable<string>): Promise<Map<string, TopicAssignment>> {
-    const found = await this.each([...topics], async (topic) => [topic, await this.topic(topic)] as const)
+    const found = await inBatches([...topics], async (topic) => [topic, await this.topic(topic)] as const)
     return new Map(found.filter((entry): entry is [string, TopicAssignment] => entry[1] !== undefined))
   }
   async partitionState(topic: string, index: number): Promise<PartitionState | undefined> {
@@ -193,12 +189,16 @@ export class KafkaZooKeeper {
   }
   /** The same with the zxid of its last write. */
   async writtenState(topic: string, index: number, watch?: Watcher): Promise<{ state: PartitionState; zxid: bigint } | undefined> {
-    const node = await this.#dataOf(paths.partitionState(topic, index), watch)
+    const node = await this.dataOf(paths.partitionState(topic, index), watch)
     return node && { state: decodePartitionState(topic, index, node.data, node.stat.version), zxid: node.stat.mzxid }
   }
   /** Version of the znode with a partition's state, even if it cannot be read; undefined without the znode. */
   async stateVersion(topic: string, index: number): Promise<number | undefined> {
     return (await this.run((zk) => zk.exists(paths.partitionState(topic, index))))?.version
+  }
+  async addTopic(topic: string, partitions: TopicAssignment['partitions'], overrides: ConfigOverrides): Promise<string | undefined> {
+    const topicId = randomUuid(this.#host)
+    return (await this.createTopic(topic, { topicId, partitions }, overrides)) ? topicId : undefined
   }
   /** Creates a topic: first its configuration, then the znode that the controller watches. False when the topic exists. */
   async createTopic(topic: string, assignment: TopicAssignment, overrides: ConfigOverrides): Promise<boolean> {
@@ -211,7 +211,7 @@ export class KafkaZooKeeper {
       } catch (error) {
         if (!isZooKeeperError(error, 'nodeExists')) throw error
         // After a lost connection the topic may be from this request. Its random id proves it if the data is equal.
-        return attempt > 0 && (await this.#dataOf(paths.topic(topic)))?.data?.equals(data) === true
+        return attempt > 0 && (await this.dataOf(paths.topic(topic)))?.data?.equals(data) === true
       }
     })
   }
@@ -223,7 +223,7 @@ export class KafkaZooKeeper {
   async replaceTopicAssignment(topic: string, from: TopicAssignment, to: TopicAssignment): Promise<boolean> {
     const [before, after] = [encodeTopic(from), encodeTopic(to)]
     return this.run(async (zk, attempt) => {
-      const node = await this.#dataOf(paths.topic(topic))
+      const node = await this.dataOf(paths.topic(topic))
       const now = node && encodeTopic(decodeTopic(topic, node.data))
       // The write may have succeeded before the connection was lost.
       if (attempt > 0 && now?.equals(after)) return true
@@ -241,7 +241,6 @@ export class KafkaZooKeeper {
     if (topicNameFault(topic) !== undefined) return false
     return (await this.run((zk) => zk.exists(paths.deletedTopic(topic)))) !== undefined
   }
-  /** Requests the deletion of a topic from the controller. False when it was requested before. */
   async markForDeletion(topic: string): Promise<boolean> {
     try {
       await this.run((zk) => zk.create(paths.deletedTopic(topic)))
@@ -253,12 +252,12 @@ export class KafkaZooKeeper {
   }
 
   async controller(watch?: Watcher): Promise<{ node: ControllerNode; version: number } | undefined> {
-    const node = await this.#dataOf(paths.controller, watch)
+    const node = await this.dataOf(paths.controller, watch)
     return node && { node: decodeController(node.data), version: node.stat.version }
   }
   /** The same, even if the content cannot be read. */
   async controllerOwner(): Promise<ControllerOwner | undefined> {
-    const node = await this.#dataOf(paths.controller)
+    const node = await this.dataOf(paths.controller)
     if (!node) return undefined
     const { ephemeralOwner, version } = node.stat
     return {
@@ -276,29 +275,11 @@ export class KafkaZooKeeper {
   /** The overrides of an entity; empty without a znode. */
   async entityConfig(type: ConfigType, entity: string): Promise<Record<string, string>> {
     const path = paths.entityConfig(type, entity)
-    const node = await this.#dataOf(path)
+    const node = await this.dataOf(path)
     return decodeEntityConfig(path, node?.data ?? null)
   }
   async entityNames(type: ConfigType): Promise<string[]> {
     return this.run((zk) => zk.listChildren(paths.entityConfigs(type)))
-  }
-  /** Client ids with a configuration for one user only. Both are sanitized. */
-  async clientNamesOf(user: string): Promise<string[]> {
-    return this.run((zk) => zk.listChildren(`${paths.entityConfig('users', user)}/clients`)).catch((error: unknown) => {
-      if (isZooKeeperError(error, 'noNode')) return []
-      throw error
-    })
-  }
-  /** An unreadable configuration is returned as its error. */
-  async entityConfigs(type: ConfigType): Promise<Map<string, Record<string, string> | ZnodeError>> {
-    const names = await this.entityNames(type)
-    return new Map(await this.each(names, async (name) => [name, await this.readableConfig(type, name)] as const))
-  }
-  async readableConfig(type: ConfigType, entity: string): Promise<Record<string, string> | ZnodeError> {
-    return this.entityConfig(type, entity).catch((error: unknown) => {
-      if (!(error instanceof ZnodeError)) throw error
-      return error
-    })
   }
   /**
    * Replaces all overrides of an entity. Refused while the cluster is being migrated to KRaft. Also refused without a controller, unless
@@ -326,6 +307,7 @@ export class KafkaZooKeeper {
         )
         return
       } catch (error) {
+        if (error instanceof RequestTooLargeError) throw new TooLargeError(error.message, { cause: error })
         if (!isZooKeeperError(error, 'noNode', 'nodeExists', 'badVersion') || conflicts === 10) throw error
         if (error.path === path && error.is('noNode') && !exists) await this.run((zk) => makePath(zk, path.slice(0, path.lastIndexOf('/'))))
         exists = undefined
@@ -336,7 +318,6 @@ export class KafkaZooKeeper {
   notifyConfigChange(change: ConfigChange): Promise<bigint> {
     return this.#notify(paths.configChange, encodeConfigChange(change))
   }
-  /** Notifies the controller that a log directory of this broker has failed. */
   async notifyLogDirFailure(brokerId: number): Promise<void> {
     await this.#notify(paths.logDirEvent, encodeLogDirEvent(brokerId))
   }
@@ -360,9 +341,7 @@ export class KafkaZooKeeper {
       const first = known instanceof ZnodeError ? strangeIds + this.#host.random.bytes(5).readUIntBE(0, 5) * producerIdBlockLength : known
       const block = { brokerId, first, last: first + producerIdBlockLength - 1 }
       const taken = await this.run((zk) => zk.setData(paths.producerIds, encodeProducerIds(block), stat.version)).catch(
-        (error: unknown) => {
-          if (!isZooKeeperError(error, 'badVersion')) throw error
-        },
+        ignore('badVersion'),
       )
       if (!taken) continue
       if (known instanceof ZnodeError)
@@ -390,37 +369,29 @@ export class KafkaZooKeeper {
     return version === 0 && cluster && czxid < cluster.czxid ? 0 : new ZnodeError(path, 'was deleted or emptied')
   }
 
-  /** Offsets of old consumers and of OffsetCommit v0. Undefined without one. */
   async committedOffset(group: string, topic: string, partition: number): Promise<number | undefined> {
-    const text = (await this.#dataOf(paths.committedOffset(group, topic, partition)))?.data?.toString('utf8')
+    const text = (await this.dataOf(paths.committedOffset(group, topic, partition)))?.data?.toString('utf8')
     return text !== undefined && /^-?\d+$/.test(text) ? Number(text) : undefined
   }
   async setCommittedOffset(group: string, topic: string, partition: number, offset: number): Promise<void> {
-    const path = paths.committedOffset(group, topic, partition)
+    await this.put(paths.committedOffset(group, topic, partition), String(offset))
+  }
+
+  /** Writes a znode, which is created with its parents if it is missing. */
+  async put(path: string, data: Buffer | string): Promise<void> {
     await this.run(async (zk) => {
       try {
-        await zk.setData(path, String(offset))
+        await zk.setData(path, data)
       } catch (error) {
         if (!isZooKeeperError(error, 'noNode')) throw error
         await makePath(zk, path)
-        await zk.setData(path, String(offset))
+        await zk.setData(path, data)
       }
     })
   }
-
-  /** Maps items to promises, with a limited number at a time. */
-  async each<T, R>(items: readonly T[], map: (item: T) => Promise<R>): Promise<R[]> {
-    if (items.length <= batchSize) return Promise.all(items.map(map))
-    const results: R[] = []
-    for (let from = 0; from < items.length; from += batchSize)
-      results.push(...(await Promise.all(items.slice(from, from + batchSize).map(map))))
-    return results
-  }
-  async #dataOf(path: string, watch?: Watcher): Promise<Awaited<ReturnType<ZooKeeperClient['getData']>> | undefined> {
-    return this.run((zk) => zk.getData(path, { watch })).catch((error: unknown) => {
-      if (error instanceof ZooKeeperError && error.is('noNode')) return undefined
-      throw error
-    })
+  /** Undefined without the znode. */
+  async dataOf(path: string, watch?: Watcher): Promise<Awaited<ReturnType<ZooKeeperClient['getData']>> | undefined> {
+    return this.run((zk) => zk.getData(path, { watch })).catch(ignore('noNode'))
   }
 }
 

@@ -7,9 +7,10 @@
  * changes after the path was deleted, which resets the numbers, or after a notification with a high number was created by hand.
  */
 import type { Host, Logger } from '../../../host/host.ts'
-import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
+import { inBatches } from '../in-batches.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { sequenceOf } from './znode-paths.ts'
+import { ignore } from './zookeeper-sessions.ts'
 
 interface NotificationsOptions {
   readonly path: string
@@ -42,7 +43,7 @@ export class Notifications {
   #known = { parent: -1n, notifications: new Map<string, Notification>() }
   #again = false
   #running: Promise<void> | undefined
-  #stopped = false
+  #stopped = true
   /** Callers of `applied`, by the zxid of their notification. */
   readonly #waiting = new Map<bigint, () => void>()
 
@@ -51,10 +52,11 @@ export class Notifications {
     this.#log = host.logger.named('kafka.metadata')
     this.#zookeeper = zookeeper
     this.#options = options
-    zookeeper.sessions.follow({ renewed: () => this.#look() })
   }
   /** Handles all existing notifications, and later each new one. */
   async start(): Promise<void> {
+    this.#stopped = false
+    this.#zookeeper.sessions.follow({ renewed: () => this.#look() })
     await this.#look()
   }
   /** Resolves when this broker has applied the notification that was created with this zxid, or after 5 seconds. */
@@ -122,7 +124,7 @@ export class Notifications {
     const { path } = this.#options
     const { names, parent } = await zookeeper.childrenOf(path, () => void this.#look())
     const known = this.#known.parent === parent ? this.#known.notifications : new Map<string, Notification>()
-    const found = await zookeeper.each(names, async (name) => known.get(name) ?? this.#read(name))
+    const found = await inBatches(names, async (name) => known.get(name) ?? this.#read(name))
     const notifications = found.filter((notification) => notification !== undefined)
     this.#known = { parent, notifications: new Map(notifications.map((notification) => [notification.name, notification])) }
     for (const notification of notifications.toSorted((one, other) => Number(one.zxid - other.zxid))) {
@@ -133,15 +135,10 @@ export class Notifications {
     }
     const now = this.#host.clock.now()
     for (const { name, ctime } of notifications)
-      if (now - ctime > expiryMs) await zookeeper.run((zk) => zk.delete(`${path}/${name}`)).catch(ignoreMissing)
+      if (now - ctime > expiryMs) await zookeeper.run((zk) => zk.delete(`${path}/${name}`)).catch(ignore('noNode'))
   }
   async #read(name: string): Promise<Notification | undefined> {
-    const node = await this.#zookeeper.run((zk) => zk.getData(`${this.#options.path}/${name}`)).catch(ignoreMissing)
+    const node = await this.#zookeeper.dataOf(`${this.#options.path}/${name}`)
     return node && { name, data: node.data, zxid: node.stat.czxid, ctime: node.stat.ctime }
   }
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (isZooKeeperError(error, 'noNode')) return undefined
-  throw error
 }

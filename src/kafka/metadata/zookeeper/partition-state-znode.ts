@@ -1,23 +1,7 @@
 /** `/brokers/topics/<topic>/partitions/<index>/state`: leader and ISR. Only the controller writes it. */
-import { paths } from './znode-paths.ts'
+import { recoveryStates, type PartitionState } from '../partition-state.ts'
 import { asInteger, asIntegers, encodeZnode, parseZnode } from './znode-json.ts'
-
-export const noLeader = -1
-/** The leader that UpdateMetadata contains for a partition that is being deleted. */
-export const leaderDuringDelete = -2
-export const recoveryStates = { recovered: 0, recovering: 1 } as const
-
-export interface PartitionState {
-  readonly leader: number
-  readonly leaderEpoch: number
-  /** In the order that the controller has written. Proposals are compared as lists. */
-  readonly isr: readonly number[]
-  /** 1 after an unclean election, until the leader has recovered. */
-  readonly leaderRecoveryState: number
-  readonly controllerEpoch: number
-  /** The znode's version. */
-  readonly partitionEpoch: number
-}
+import { paths } from './znode-paths.ts'
 
 export function encodePartitionState({
   controllerEpoch,

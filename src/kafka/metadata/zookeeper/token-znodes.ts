@@ -1,19 +1,8 @@
 /** The znodes of delegation tokens. They do not contain the secret part, which brokers derive from the id. */
+import { desanitize, sanitize } from '../config-store.ts'
+import type { TokenFacts } from '../token-store.ts'
 import { asList, asText, encodeZnode, parseZnode, ZnodeError, type Json } from './znode-json.ts'
-import { desanitize, paths, sanitize } from './znode-paths.ts'
-
-/** Principals are `User:NAME`. Times are in ms since 1970. */
-export interface TokenFacts {
-  readonly id: string
-  readonly owner: string
-  /** Who asked for the token. */
-  readonly requester: string
-  readonly renewers: readonly string[]
-  readonly issuedAt: number
-  readonly expiresAt: number
-  /** The token cannot be renewed beyond this time. */
-  readonly endsAt: number
-}
+import { paths } from './znode-paths.ts'
 
 export function encodeToken({ id, owner, requester, renewers, issuedAt, expiresAt, endsAt }: TokenFacts): Buffer {
   return encodeZnode({

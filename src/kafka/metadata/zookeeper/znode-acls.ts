@@ -1,8 +1,7 @@
 /** The ACLs of Kafka's znodes, as Apache's broker sets them with `zookeeper.set.acl=true`. */
 import type { Acl, ZooKeeperClient } from '../../../zookeeper/client/client.ts'
-import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import { paths } from './znode-paths.ts'
-import { makePath } from './zookeeper-sessions.ts'
+import { makePath, ignore } from './zookeeper-sessions.ts'
 
 const everyone = { scheme: 'world', id: 'anyone' }
 const [read, all] = [1, 31]
@@ -62,13 +61,10 @@ export async function setAcls(client: ZooKeeperClient, isProtected: boolean): Pr
   while (waiting.length > 0) {
     const found = await Promise.all(
       waiting.splice(0, batchSize).map(async (path) => {
-        await client.setAcl(path, aclOf(path)).catch(unlessGone)
-        return ((await client.listChildren(path).catch(unlessGone)) ?? []).map((name) => `${path}/${name}`)
+        await client.setAcl(path, aclOf(path)).catch(ignore('noNode'))
+        return ((await client.listChildren(path).catch(ignore('noNode'))) ?? []).map((name) => `${path}/${name}`)
       }),
     )
     waiting.push(...found.flat())
   }
-}
-function unlessGone(error: unknown): undefined {
-  if (!isZooKeeperError(error, 'noNode')) throw error
 }

@@ -1,9 +1,11 @@
 /** Reads the JSON of znodes. Unknown keys are ignored. Errors name the path and the invalid key. */
+import { UnreadableError } from '../store-errors.ts'
 
 /** The largest request that ZooKeeper accepts by default (jute.maxbuffer). It closes the connection after a larger one. */
 export const requestSizeMax = 0xfffff
 
-export class ZnodeError extends Error {
+export class ZnodeError extends UnreadableError {
+  readonly entryKind = 'znode'
   readonly path: string
   constructor(path: string, reason: string, options?: ErrorOptions) {
     super(`znode ${path} ${reason}`, options)

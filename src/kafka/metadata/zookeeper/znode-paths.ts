@@ -1,4 +1,5 @@
 /** The paths of Kafka's znodes, relative to the chroot of `zookeeper.connect`. */
+import { configTypes, type ConfigType } from '../config-store.ts'
 
 export const paths = {
   clusterId: '/cluster/id',
@@ -38,9 +39,6 @@ export const paths = {
   aclChanges: { LITERAL: '/kafka-acl-changes', PREFIXED: '/kafka-acl-extended-changes' },
 } as const
 
-export const configTypes = ['topics', 'clients', 'users', 'brokers', 'ips'] as const
-export type ConfigType = (typeof configTypes)[number]
-
 /** Created by the first broker, without data. */
 export const persistentPaths = [
   '/consumers',
@@ -54,16 +52,6 @@ export const persistentPaths = [
   paths.logDirEvents,
   ...configTypes.map((type) => paths.entityConfigs(type)),
 ] as const
-
-/**
- * Escapes the names of users, clients and addresses for paths: like Java's URLEncoder, and `*` and spaces, too. Apache leaves `.` and `..`
- * as they are, which ZooKeeper refuses in a path; it reads the escaped ones.
- */
-export function sanitize(name: string): string {
-  if (name === '.' || name === '..') return name.replaceAll('.', '%2E')
-  return encodeURIComponent(name).replace(/[!'()*~]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
-}
-export const desanitize = (text: string): string => decodeURIComponent(text.replaceAll('+', '%20'))
 
 /** The number at the end of a sequential znode's name. */
 export const sequenceOf = (name: string): number => Number.parseInt(name.slice(-10), 10)

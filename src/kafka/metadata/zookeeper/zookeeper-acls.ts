@@ -1,67 +1,56 @@
-/** The ACLs of the cluster in ZooKeeper, which all brokers share. */
+/** The ACLs in ZooKeeper: one znode for each resource, and a notification for each change. */
 import type { Host, Logger } from '../../../host/host.ts'
 import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
-import {
-  aclPath,
-  aclPatterns,
-  aclTypePath,
-  aclTypes,
-  decodeAclChange,
-  decodeAcls,
-  encodeAclChange,
-  encodeAcls,
-  type Acl,
-  type AclPattern,
-  type AclResource,
-} from './acl-znodes.ts'
+import { aclPatterns, type Acl, type AclPattern, type AclResource, type AclStore, type AclReceiver } from '../acl-store.ts'
+import { inBatches } from '../in-batches.ts'
+import { aclPath, aclTypePath, aclTypes, decodeAclChange, decodeAcls, encodeAclChange, encodeAcls } from './acl-znodes.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { Notifications } from './notifications.ts'
 import { ZnodeError } from './znode-json.ts'
 import { paths } from './znode-paths.ts'
-import { makePath } from './zookeeper-sessions.ts'
-import type { Acls } from '../../security/acls.ts'
+import { makePath, ignore } from './zookeeper-sessions.ts'
 
 /** Other brokers may change the same znode at the same time. */
 const conflictsMax = 10
 
-export class AclStore {
+export class ZooKeeperAcls implements AclStore {
   readonly #log: Logger
   readonly #zookeeper: KafkaZooKeeper
-  readonly #acls: Acls
   readonly #changes: Readonly<Record<AclPattern, Notifications>>
+  /** The resources that were passed on with ACLs, by path. */
+  readonly #known = new Map<string, AclResource>()
+  #receive: AclReceiver = () => {}
 
-  constructor(host: Host, zookeeper: KafkaZooKeeper, acls: Acls) {
+  constructor(host: Host, zookeeper: KafkaZooKeeper) {
     this.#log = host.logger.named('kafka.security')
     this.#zookeeper = zookeeper
-    this.#acls = acls
     const changesOf = (pattern: AclPattern): Notifications =>
       new Notifications(host, zookeeper, {
         path: paths.aclChanges[pattern],
         apply: (name, data) => this.#changed(pattern, name, data),
       })
     this.#changes = { LITERAL: changesOf('LITERAL'), PREFIXED: changesOf('PREFIXED') }
-    // Notifications may have been deleted while this broker had no session.
-    zookeeper.sessions.follow({ renewed: () => this.#load() })
   }
 
-  /** Rejects if the ACLs cannot be read: without them the broker must not serve. */
-  async start(): Promise<void> {
+  async follow(receive: AclReceiver): Promise<void> {
+    this.#receive = receive
     for (const pattern of aclPatterns) {
       await this.#zookeeper.run((zk) => makePath(zk, paths.aclChanges[pattern]))
       for (const type of aclTypes) await this.#zookeeper.run((zk) => makePath(zk, aclTypePath(pattern, type)))
       // Changes during the load are not missed this way.
       await this.#changes[pattern].start()
     }
+    // Notifications may have been deleted while this broker had no session.
+    this.#zookeeper.sessions.follow({ renewed: () => this.#load() })
     await this.#load()
   }
   async stop(): Promise<void> {
     await Promise.all(aclPatterns.map((pattern) => this.#changes[pattern].stop()))
   }
 
-  /**
-   * Replaces the ACLs of a resource by what `edit` makes of them. Resolves when this broker has applied them. The others follow when they
-   * receive the notification.
-   */
+  nameFault(name: string): string | undefined {
+    return name.includes('/') || name === '.' || name === '..' ? `ZooKeeper cannot store ACLs for the resource name '${name}'` : undefined
+  }
   async change(resource: AclResource, edit: (acls: readonly Acl[]) => readonly Acl[]): Promise<void> {
     const path = aclPath(resource)
     for (let conflicts = 0; ; conflicts++) {
@@ -95,7 +84,7 @@ export class AclStore {
 
   async #changed(pattern: AclPattern, name: string, data: Uint8Array | null): Promise<void> {
     try {
-      await this.#follow(decodeAclChange(pattern, name, data))
+      await this.#reload(decodeAclChange(pattern, name, data))
     } catch (error) {
       if (!(error instanceof ZnodeError)) throw error
       this.#log.error('a notification about ACLs cannot be read; reading all ACLs instead', { error })
@@ -106,37 +95,30 @@ export class AclStore {
     const found = new Set<string>()
     for (const pattern of aclPatterns)
       for (const type of aclTypes) {
-        const names = await this.#zookeeper
-          .run((zk) => zk.listChildren(aclTypePath(pattern, type)))
-          .catch((error: unknown) => {
-            if (isZooKeeperError(error, 'noNode')) return []
-            throw error
-          })
+        const names = (await this.#zookeeper.run((zk) => zk.listChildren(aclTypePath(pattern, type))).catch(ignore('noNode'))) ?? []
         for (const name of names) found.add(aclPath({ type, pattern, name }))
-        await this.#zookeeper.each(names, (name) => this.#follow({ type, pattern, name }))
+        await inBatches(names, (name) => this.#reload({ type, pattern, name }))
       }
-    for (const { resource } of this.#acls.all()) if (!found.has(aclPath(resource))) await this.#follow(resource)
+    for (const [path, resource] of this.#known) if (!found.has(path)) await this.#reload(resource)
   }
-  async #follow(resource: AclResource): Promise<void> {
+  async #reload(resource: AclResource): Promise<void> {
     const path = aclPath(resource)
+    let acls: readonly Acl[] | 'unreadable' = 'unreadable'
     try {
-      this.#acls.set(resource, (await this.#read(path)).acls)
+      acls = (await this.#read(path)).acls
     } catch (error) {
       if (!(error instanceof ZnodeError)) throw error
-      this.#acls.set(resource, 'unreadable')
       this.#log.error(
         'the ACLs of a resource cannot be read, so only super users may use it. Delete the znode and add the ACLs again with kafka-acls.sh',
         { path, error },
       )
     }
+    if (acls === 'unreadable' || acls.length > 0) this.#known.set(path, resource)
+    else this.#known.delete(path)
+    this.#receive(resource, acls)
   }
   async #read(path: string): Promise<{ acls: Acl[]; version: number | undefined }> {
-    try {
-      const { data, stat } = await this.#zookeeper.run((zk) => zk.getData(path))
-      return { acls: decodeAcls(path, data), version: stat.version }
-    } catch (error) {
-      if (!isZooKeeperError(error, 'noNode')) throw error
-      return { acls: [], version: undefined }
-    }
+    const node = await this.#zookeeper.dataOf(path)
+    return { acls: decodeAcls(path, node?.data ?? null), version: node?.stat.version }
   }
 }

@@ -1,29 +1,55 @@
-/** Follows `/config/changes`. Each notification reloads the configuration of its entity and passes it on. */
+/** The configurations below `/config`. Each notification in `/config/changes` reloads the configuration of its entity. */
 import type { Host, Logger } from '../../../host/host.ts'
-import { decodeConfigChange, type ConfigChange } from './config-znodes.ts'
+import type { ConfigChange, ConfigStore, ConfigType, ConfigOverrides, ConfigReceiver } from '../config-store.ts'
+import { inBatches } from '../in-batches.ts'
+import { UnreadableError, unreadable } from '../store-errors.ts'
+import { decodeConfigChange } from './config-znodes.ts'
 import type { KafkaZooKeeper } from './kafka-zookeeper.ts'
 import { Notifications } from './notifications.ts'
 import { ZnodeError } from './znode-json.ts'
 import { paths } from './znode-paths.ts'
+import { ignore } from './zookeeper-sessions.ts'
 
-type ConfigChangeHandler = (change: ConfigChange, overrides: Readonly<Record<string, string>>) => void | Promise<void>
-
-export class ConfigChanges {
+export class ZooKeeperConfigs implements ConfigStore {
   readonly #log: Logger
   readonly #zookeeper: KafkaZooKeeper
-  readonly #handler: ConfigChangeHandler
   readonly #notifications: Notifications
+  #receive: ConfigReceiver = () => {}
 
-  constructor(host: Host, zookeeper: KafkaZooKeeper, handler: ConfigChangeHandler) {
+  constructor(host: Host, zookeeper: KafkaZooKeeper) {
     this.#log = host.logger.named('kafka.metadata')
     this.#zookeeper = zookeeper
-    this.#handler = handler
     this.#notifications = new Notifications(host, zookeeper, {
       path: paths.configChanges,
       apply: (name, data) => this.#apply(name, data),
     })
   }
-  start(): Promise<void> {
+
+  get(type: ConfigType, entity: string): Promise<ConfigOverrides> {
+    return this.#zookeeper.entityConfig(type, entity)
+  }
+  async all(type: ConfigType, isWanted?: (entity: string) => boolean): Promise<Map<string, ConfigOverrides | UnreadableError>> {
+    const names = await this.#zookeeper.entityNames(type)
+    const entities = type === 'users' ? (await inBatches(names, (user) => this.#withClients(user))).flat() : names
+    const wanted = isWanted ? entities.filter(isWanted) : entities
+    return new Map(await inBatches(wanted, async (entity) => [entity, await this.get(type, entity).catch(unreadable)]))
+  }
+  async #withClients(user: string): Promise<string[]> {
+    const clients = await this.#zookeeper
+      .run((zk) => zk.listChildren(`${paths.entityConfig('users', user)}/clients`))
+      .catch(ignore('noNode'))
+    return [user, ...(clients ?? []).map((client) => `${user}/clients/${client}`)]
+  }
+  async set(type: ConfigType, entity: string, overrides: ConfigOverrides): Promise<void> {
+    await this.#zookeeper.setEntityConfig(type, entity, overrides)
+    await this.announce({ type, entity })
+  }
+  rewrite(type: ConfigType, entity: string, overrides: ConfigOverrides): Promise<void> {
+    return this.#zookeeper.setEntityConfig(type, entity, overrides, { mayBeDown: true })
+  }
+
+  follow(receive: ConfigReceiver): Promise<void> {
+    this.#receive = receive
     return this.#notifications.start()
   }
   stop(): Promise<void> {
@@ -40,7 +66,7 @@ export class ConfigChanges {
   async #apply(name: string, data: Uint8Array | null): Promise<void> {
     try {
       const change = decodeConfigChange(name, data)
-      await this.#handler(change, await this.#zookeeper.entityConfig(change.type, change.entity))
+      await this.#receive(change, await this.get(change.type, change.entity))
     } catch (error) {
       if (!(error instanceof ZnodeError)) throw error
       this.#log.error(

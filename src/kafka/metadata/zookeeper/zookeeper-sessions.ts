@@ -2,7 +2,7 @@
 import type { Host, Logger } from '../../../host/host.ts'
 import type { ClientSecurity } from '../../../security/client-security.ts'
 import { ZooKeeperClient, type Acl } from '../../../zookeeper/client/client.ts'
-import { isZooKeeperError } from '../../../zookeeper/client/errors.ts'
+import { isZooKeeperError, type ZooKeeperError } from '../../../zookeeper/client/errors.ts'
 import { requestSizeMax } from './znode-json.ts'
 
 export interface ZooKeeperSessionOptions {
@@ -197,3 +197,11 @@ export async function makePath(client: ZooKeeperClient, path: string): Promise<v
   }
 }
 const hex = (id: bigint): string => `0x${BigInt.asUintN(64, id).toString(16)}`
+
+/** For `catch`: these errors of ZooKeeper give undefined. */
+export function ignore(...names: Parameters<ZooKeeperError['is']>[0][]): (error: unknown) => undefined {
+  return (error) => {
+    if (isZooKeeperError(error, ...names)) return undefined
+    throw error
+  }
+}
