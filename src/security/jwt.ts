@@ -1,5 +1,5 @@
 /** JSON Web Tokens: signed ones (RFC 7515, RFC 7519) with the public keys that verify them (RFC 7517), and unsecured ones for tests. */
-import { constants, createPublicKey, verify, type KeyObject, type VerifyKeyObjectInput } from 'node:crypto'
+import { createPublicKey, type KeyObject } from 'node:crypto'
 
 /** A token that is not accepted. The message has no part of the token. */
 export class TokenError extends Error {
@@ -9,9 +9,7 @@ type Claims = Readonly<Record<string, unknown>>
 export interface Token {
   readonly header: Claims
   readonly claims: Claims
-  /** The text that was signed, and the signature. */
-  readonly signed: string
-  readonly signature: Buffer
+  readonly text: string
 }
 
 export function parseToken(text: string): Token {
@@ -27,13 +25,7 @@ export function parseToken(text: string): Token {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new TokenError(`the ${what} of the token is no object`)
     return value as Claims
   }
-  const [header, claims, signature] = parts
-  return {
-    header: read(header, 'header'),
-    claims: read(claims, 'content'),
-    signed: `${header}.${claims}`,
-    signature: Buffer.from(signature, 'base64url'),
-  }
+  return { header: read(parts[0], 'header'), claims: read(parts[1], 'content'), text }
 }
 /** A token without a signature: whoever receives it has to trust the sender. */
 export function unsecuredToken(claims: Claims): string {
@@ -52,6 +44,8 @@ export function timeIn({ claims }: Pick<Token, 'claims'>, name: 'exp' | 'iat' | 
 export interface VerificationKey {
   readonly id: unknown
   readonly algorithm: unknown
+  /** `RSA`, or the name of a curve. */
+  readonly kind: unknown
   readonly key: KeyObject
 }
 const bitsMin = 2048
@@ -72,52 +66,35 @@ export function keysIn(document: string): VerificationKey[] {
       const key = createPublicKey({ key: jwk as Record<string, string>, format: 'jwk' })
       return key.asymmetricKeyType === 'rsa' && (key.asymmetricKeyDetails?.modulusLength ?? 0) < bitsMin
         ? []
-        : [{ id: jwk!.kid, algorithm: jwk!.alg, key }]
+        : [{ id: jwk!.kid, algorithm: jwk!.alg, kind: jwk!.kty === 'RSA' ? 'RSA' : jwk!.crv, key }]
     } catch {
       return []
     }
   })
 }
 
-interface Algorithm {
-  readonly type: string
-  readonly curve?: string
-  readonly digest: string | null
-  readonly options?: Omit<VerifyKeyObjectInput, 'key'>
-}
-const probabilistic = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST }
-const elliptic = { dsaEncoding: 'ieee-p1363' } as const
-/** `none` and algorithms with shared secrets are not among them. */
-const algorithms: ReadonlyMap<unknown, Algorithm> = new Map([
-  ...['256', '384', '512'].flatMap((bits): [string, Algorithm][] => [
-    [`RS${bits}`, { type: 'rsa', digest: `sha${bits}` }],
-    [`PS${bits}`, { type: 'rsa', digest: `sha${bits}`, options: probabilistic }],
-  ]),
-  ['ES256', { type: 'ec', curve: 'prime256v1', digest: 'sha256', options: elliptic }],
-  ['ES384', { type: 'ec', curve: 'secp384r1', digest: 'sha384', options: elliptic }],
-  ['ES512', { type: 'ec', curve: 'secp521r1', digest: 'sha512', options: elliptic }],
-  ['EdDSA', { type: 'ed25519', digest: null }],
+/** The kind of key for each algorithm. `none` and algorithms with shared secrets are not among them. */
+const keyKinds: ReadonlyMap<unknown, string> = new Map([
+  ...['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'].map((name) => [name, 'RSA'] as const),
+  ...Object.entries({ ES256: 'P-256', ES384: 'P-384', ES512: 'P-521', EdDSA: 'Ed25519' }),
 ])
 
 /** The keys that the token may be signed with. Throws a TokenError for an algorithm that does not prove who signed. */
-function keysFor({ header }: Token, keys: readonly VerificationKey[]): { algorithm: Algorithm; fitting: VerificationKey[] } {
-  const algorithm = algorithms.get(header.alg)
-  if (!algorithm) throw new TokenError('the token is not signed, or with an algorithm that is not accepted')
+function keysFor({ header: { alg, kid, crit } }: Token, keys: readonly VerificationKey[]): VerificationKey[] {
+  if (!keyKinds.has(alg)) throw new TokenError('the token is not signed, or with an algorithm that is not accepted')
   // An extension that must be understood.
-  if (header.crit !== undefined) throw new TokenError('the token has an extension that is not known')
-  const fitting = keys.filter(
-    ({ id, algorithm: own, key }) =>
-      (header.kid === undefined || header.kid === id) &&
-      (own === undefined || own === header.alg) &&
-      key.asymmetricKeyType === algorithm.type &&
-      (algorithm.curve === undefined || key.asymmetricKeyDetails?.namedCurve === algorithm.curve),
+  if (crit !== undefined) throw new TokenError('the token has an extension that is not known')
+  return keys.filter(
+    ({ id, algorithm, kind }) =>
+      (kid === undefined || kid === id) && (algorithm === undefined || algorithm === alg) && kind === keyKinds.get(alg),
   )
-  return { algorithm, fitting }
 }
 /** Whether one of the keys may have signed the token. If not, the issuer may have new keys. */
-export const hasKeyFor = (token: Token, keys: readonly VerificationKey[]): boolean => keysFor(token, keys).fitting.length > 0
+export const hasKeyFor = (token: Token, keys: readonly VerificationKey[]): boolean => keysFor(token, keys).length > 0
 
-export function isSignedBy(keys: readonly VerificationKey[], token: Token): boolean {
-  const { algorithm, fitting } = keysFor(token, keys)
-  return fitting.some(({ key }) => verify(algorithm.digest, Buffer.from(token.signed), { key, ...algorithm.options }, token.signature))
+/** The library only verifies. Its key sets would refuse a key that has its private part or other `key_ops`. */
+export async function isSignedBy(keys: readonly VerificationKey[], token: Token): Promise<boolean> {
+  const { compactVerify } = await import('jose/jws/compact/verify')
+  const results = await Promise.allSettled(keysFor(token, keys).map(({ key }) => compactVerify(token.text, key)))
+  return results.some(({ status }) => status === 'fulfilled')
 }

@@ -15,9 +15,9 @@ const ed = generateKeyPairSync('ed25519')
 const jwk = (key: KeyObject, more: object = {}) => ({ ...key.export({ format: 'jwk' }), ...more })
 const setOf = (...keys: object[]) => keysIn(JSON.stringify({ keys }))
 const all = setOf(jwk(rsa.publicKey, { kid: 'rsa' }), ...Object.values(curves).map(({ publicKey }) => jwk(publicKey)), jwk(ed.publicKey))
-const isAccepted = (token: string, keys = all): boolean => isSignedBy(keys, parseToken(token))
+const isAccepted = (token: string, keys = all): Promise<boolean> => isSignedBy(keys, parseToken(token))
 
-test('a token is accepted with each algorithm of public keys, and not when a byte differs', () => {
+test('a token is accepted with each algorithm of public keys, and not when a byte differs', async () => {
   const pss = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST }
   const tokens = [
     ...[256, 384, 512].flatMap((bits) => [
@@ -29,23 +29,23 @@ test('a token is accepted with each algorithm of public keys, and not when a byt
     ),
     signed({ alg: 'EdDSA' }, (content) => sign(null, content, ed.privateKey)),
   ]
-  expect(tokens.map((token) => isAccepted(token))).toEqual(Array(10).fill(true))
+  expect(await Promise.all(tokens.map((token) => isAccepted(token)))).toEqual(Array(10).fill(true))
   const other = text({ sub: 'mallory' })
-  expect(tokens.map((token) => isAccepted(token.replace(/\.[^.]+\./, `.${other}.`)))).toEqual(Array(10).fill(false))
+  expect(await Promise.all(tokens.map((token) => isAccepted(token.replace(/\.[^.]+\./, `.${other}.`))))).toEqual(Array(10).fill(false))
 })
 
-test('a token that anyone could have made is refused', () => {
+test('a token that anyone could have made is refused', async () => {
   const withRsa = (content: Buffer): Buffer => sign('sha256', content, rsa.privateKey)
   // The public key as a shared secret, which a careless check would take.
   const pem = rsa.publicKey.export({ format: 'pem', type: 'spki' })
-  expect(() => isAccepted(signed({ alg: 'HS256' }, (content) => createHmac('sha256', pem).update(content).digest()))).toThrow(
+  await expect(isAccepted(signed({ alg: 'HS256' }, (content) => createHmac('sha256', pem).update(content).digest()))).rejects.toThrow(
     'not accepted',
   )
-  expect(() => isAccepted(signed({ alg: 'none' }, () => Buffer.alloc(0)))).toThrow('not signed')
-  expect(() => isAccepted(signed({ alg: 'RS256', crit: ['x'], x: 1 }, withRsa))).toThrow('extension')
-  expect(isAccepted(signed({ alg: 'RS256', kid: 'other' }, withRsa))).toBe(false)
-  expect(isAccepted(signed({ alg: 'RS256' }, withRsa), setOf(jwk(rsa.publicKey, { use: 'enc' })))).toBe(false)
-  expect(isAccepted(signed({ alg: 'RS256' }, withRsa), setOf(jwk(rsa.publicKey, { alg: 'PS256' })))).toBe(false)
+  await expect(isAccepted(signed({ alg: 'none' }, () => Buffer.alloc(0)))).rejects.toThrow('not signed')
+  await expect(isAccepted(signed({ alg: 'RS256', crit: ['x'], x: 1 }, withRsa))).rejects.toThrow('extension')
+  expect(await isAccepted(signed({ alg: 'RS256', kid: 'other' }, withRsa))).toBe(false)
+  expect(await isAccepted(signed({ alg: 'RS256' }, withRsa), setOf(jwk(rsa.publicKey, { use: 'enc' })))).toBe(false)
+  expect(await isAccepted(signed({ alg: 'RS256' }, withRsa), setOf(jwk(rsa.publicKey, { alg: 'PS256' })))).toBe(false)
   expect(setOf(jwk(small.publicKey), { kty: 'oct', k: 'c2VjcmV0' }, {})).toEqual([])
   for (const damaged of ['', 'a.b', 'a.b.c.d', `${text({ alg: 'RS256' })}.${text([])}.x`, 'e30.%%.x'])
     expect(() => parseToken(damaged), damaged).toThrow('the token')

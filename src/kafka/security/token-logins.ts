@@ -66,7 +66,7 @@ function unsignedTokens(host: Host, module: LoginModule | undefined): TokenCheck
   }
   return deciding(async (text) => {
     const token = parseToken(text)
-    if (token.header.alg !== 'none' || token.signature.length > 0)
+    if (token.header.alg !== 'none' || !text.endsWith('.'))
       throw new TokenError('the token is signed, and this listener has no keys to check it: set sasl.oauthbearer.jwks.endpoint.url')
     return verdictOn(token, rules, host.clock.now())
   })
@@ -95,7 +95,7 @@ function signedTokens(host: Host, url: string | null, { listener, settings, modu
   }
   return deciding(async (text) => {
     const token = parseToken(text)
-    if (!isSignedBy(await keys.for(token), token)) throw new TokenError('no key of the issuer has signed the token')
+    if (!(await isSignedBy(await keys.for(token), token))) throw new TokenError('no key of the issuer has signed the token')
     const { aud, iss, iat } = token.claims
     // A token for someone else must not open this door, even if nobody has said whom tokens are for.
     if ((aud !== undefined || audiences.length > 0) && ![aud].flat().some((one) => audiences.includes(String(one))))
