@@ -4,6 +4,8 @@
  * These parts differ: `^` and `$` match at every line; `.` excludes only `\n`, and with `(?m)` nothing; `(?i)`, `(?m)` and `(?x)` within an
  * expression; atomic groups `(?>…)` and possessive `*+`; `\A`, `\z`, `\Z`, `\h`; `[[:alpha:]]` and nested sets; plain groups do not capture
  * if there are named ones.
+ *
+ * Not `oniguruma-to-es`: it cannot combine Ruby's ASCII `\w` with a Unicode `\b`, and compiles the grok patterns six times slower.
  */
 
 export class RubyRegExpError extends Error {}
