@@ -2,7 +2,7 @@
 import type { ListenerTls, TlsOptions } from './tls.ts'
 import type { LoggerLevels } from './logger-levels.ts'
 
-import type { HttpClient } from './http.ts'
+import type { HttpClient, HttpListener } from './http.ts'
 
 export interface Clock {
   /** Wall clock, ms since 1970. */
@@ -229,6 +229,7 @@ export interface Host {
   readonly disk: Disk
   readonly network: Network
   readonly http: HttpClient
+  readonly httpListener: HttpListener
   readonly logger: Logger
 }
 

@@ -81,6 +81,11 @@ export interface HttpListener {
       largeBodiesBytesMax?: number
       tls?: ListenerTls
       browsers?: BrowserRules
+      /**
+       * A port beside a server's main one, for metrics or commands. It prefers IPv4 like that one, and no client can delay the server's
+       * end: a connection has one call and ends after 30 s, and `close` does not wait for it.
+       */
+      isSidePort?: boolean
     },
     answer: (call: HttpCall) => HttpReply | Promise<HttpReply>,
   ): Promise<HttpServer>

@@ -4,12 +4,14 @@ import type { AddressInfo } from 'node:net'
 import { Duplex } from 'node:stream'
 import { BrowserGuard } from './browser-guard.ts'
 import type { HttpCall, HttpListener, HttpReply } from './http.ts'
+import { addressesOf } from './node-names.ts'
 import { nodeNetwork } from './node-network.ts'
 import { clock } from './node-time.ts'
-import { secureServer } from './node-tls.ts'
+import { secureServer, undecidedServer } from './node-tls.ts'
 
 /** Clients keep connections open between two batches of log lines. */
 const idleMsMax = 120_000
+const sideConnectionMsMax = 30_000
 
 const largeBytes = 8 * 1024 * 1024
 
@@ -83,7 +85,7 @@ function answerWithoutSlash(server: Server, packet: Buffer, socket: Duplex): boo
 
 export function nodeHttpListener(): HttpListener {
   return {
-    listen: async ({ host, port, bodyBytesMax, largeBodiesBytesMax = Infinity, tls, browsers }, answer) => {
+    listen: async ({ host, port, bodyBytesMax, largeBodiesBytesMax = Infinity, tls, browsers, isSidePort = false }, answer) => {
       const guard = new BrowserGuard(clock, nodeNetwork, host, browsers)
       const largeBodies = new LargeBodies(largeBodiesBytesMax)
       let isClosing = false
@@ -118,7 +120,7 @@ export function nodeHttpListener(): HttpListener {
         }
         const reply: HttpReply = await answer(call)
         const length = typeof reply.body === 'string' ? Buffer.byteLength(reply.body) : reply.body.length
-        const ending = isClosing && { connection: 'close' }
+        const ending = (isClosing || isSidePort) && { connection: 'close' }
         response.writeHead(reply.status, { ...reply.headers, ...ending, 'content-length': String(length) })
         response.end(message.method === 'HEAD' ? undefined : reply.body)
       }
@@ -126,19 +128,28 @@ export function nodeHttpListener(): HttpListener {
         // A client that hangs up in the middle of a request receives no response.
         handle(message, response).catch(() => response.destroy())
       }
-      const server = createServer({ keepAliveTimeout: idleMsMax, requestTimeout: 0 }, handler)
+      const server = createServer({ keepAliveTimeout: idleMsMax, requestTimeout: 0, requireHostHeader: !isSidePort }, handler)
+      if (isSidePort)
+        server.on('connection', (socket: Duplex) => {
+          const timer = setTimeout(() => socket.destroy(), sideConnectionMsMax)
+          socket.once('close', () => clearTimeout(timer))
+        })
       server.on('clientError', (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket) => {
         if (error.code === 'HPE_INVALID_URL' && error.rawPacket && answerWithoutSlash(server, error.rawPacket, socket)) return
-        if (socket.writable && error.code !== 'ECONNRESET') socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n')
+        const status = isSidePort && error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request'
+        if (socket.writable && error.code !== 'ECONNRESET') socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`)
         else socket.destroy()
       })
-      const secure = tls && secureServer(tls, (socket) => void server.emit('connection', socket))
+      const accept = (socket: Duplex): void => void server.emit('connection', socket)
+      const secure = tls && secureServer(tls, accept)
+      const undecided = secure && tls.isOptional ? undecidedServer(secure.server, accept) : undefined
       // Node only ends slow and idle connections of a server that listens, and with TLS another one does.
       if (secure) server.emit('listening')
-      const listening = secure?.server ?? server
+      const listening = undecided?.server ?? secure?.server ?? server
+      const address = isSidePort && host ? (await addressesOf(host))[0] : host
       await new Promise<void>((done, fail) => {
         listening.once('error', fail)
-        listening.listen({ port, host }, () => {
+        listening.listen({ port, host: address }, () => {
           listening.off('error', fail)
           done()
         })
@@ -151,7 +162,9 @@ export function nodeHttpListener(): HttpListener {
           new Promise<void>((done) => {
             isClosing = true
             listening.close(() => done())
+            undecided?.dropUndecided()
             secure?.dropUnfinished()
+            if (isSidePort) server.closeAllConnections()
             if (secure) server.close()
             else server.closeIdleConnections()
           }),

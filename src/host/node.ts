@@ -4,7 +4,7 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Disk, Host, Logger, Random } from './host.ts'
-import type { HttpClient } from './http.ts'
+import type { HttpClient, HttpListener } from './http.ts'
 import { consoleLogger } from './logger.ts'
 import { nodeDisk } from './node-disk.ts'
 import { nodeNetwork } from './node-network.ts'
@@ -24,9 +24,14 @@ function lateHttpClient(): HttpClient {
   }
 }
 
+/** Loaded with the first port, because a broker has none by default. */
+const httpListener: HttpListener = {
+  listen: async (at, answer) => (await import('./node-http-server.ts')).nodeHttpListener().listen(at, answer),
+}
+
 /** The real host. Tests pass a logger of their own. */
 export function nodeHost({ logger = consoleLogger({ clock }) }: { logger?: Logger } = {}): Host {
-  return { clock, timers, random, disk: nodeDisk, network: nodeNetwork, http: lateHttpClient(), logger }
+  return { clock, timers, random, disk: nodeDisk, network: nodeNetwork, http: lateHttpClient(), httpListener, logger }
 }
 
 /** What the config providers of this process read. */

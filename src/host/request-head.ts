@@ -3,7 +3,7 @@ import { isBrowser } from './browser-guard.ts'
 import type { Connection } from './host.ts'
 
 /** `head`: the request line and the headers. Names are in lower case. */
-export function headersOf(head: string): Record<string, string | undefined> {
+function headersOf(head: string): Record<string, string | undefined> {
   const lines = head.split('\r\n').slice(1)
   const named = lines.filter((line) => line.includes(':')).map((line) => [line.slice(0, line.indexOf(':')), line] as const)
   return Object.fromEntries(named.map(([name, line]) => [name.toLowerCase(), line.slice(name.length + 1).trim()]))

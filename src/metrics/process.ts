@@ -2,22 +2,22 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
+import type { MetricsText } from './text.ts'
 
 /**
  * The process metrics that every client library of Prometheus exports, and the heap under the names for a JVM's, which alerts about memory
- * use. `now` is the wall clock in ms.
+ * use. `now` is the wall clock in ms. `withNewerNames` adds the heap's names in newer libraries.
  */
-export function processMetrics(now: number): Map<string, number> {
+export function writeProcessMetrics(out: MetricsText, now: number, { withNewerNames = false } = {}): void {
   const { user, system } = process.cpuUsage()
   const { rss, heapTotal, heapUsed } = process.memoryUsage()
-  return new Map([
-    ['process_cpu_seconds_total', (user + system) / 1e6],
-    ['process_start_time_seconds', Math.round(now - process.uptime() * 1000) / 1000],
-    ['process_resident_memory_bytes', rss],
-    ['jvm_memory_bytes_used{area="heap",}', heapUsed],
-    ['jvm_memory_bytes_committed{area="heap",}', heapTotal],
-    ['jvm_memory_bytes_max{area="heap",}', getHeapStatistics().heap_size_limit],
-  ])
+  out.counter('process_cpu_seconds_total', (user + system) / 1e6)
+  out.gauge('process_start_time_seconds', Math.round(now - process.uptime() * 1000) / 1000)
+  out.gauge('process_resident_memory_bytes', rss)
+  for (const [figure, bytes] of Object.entries({ used: heapUsed, committed: heapTotal, max: getHeapStatistics().heap_size_limit })) {
+    if (withNewerNames) out.gauge(`jvm_memory_${figure}_bytes`, bytes, { area: 'heap' })
+    out.gauge(`jvm_memory_bytes_${figure}`, bytes, { area: 'heap' })
+  }
 }
 
 /** Further metrics of a JVM or of Linux, counted from the creation of this object. */

@@ -146,7 +146,8 @@ export class Machine implements Station {
         nameOf: async () => undefined,
         hostName: () => this.name,
       },
-      http: { ask: () => Promise.reject(new Error('simulated machines have no web services')), close: () => {} },
+      http: { ask: noWeb, close: () => {} },
+      httpListener: { listen: noWeb },
       logger: this.#logger('ottla'),
     }
   }
@@ -158,3 +159,5 @@ export class Machine implements Station {
     return { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error'), named: (name) => this.#logger(name) }
   }
 }
+
+const noWeb = (): Promise<never> => Promise.reject(new Error('simulated machines have no web services'))

@@ -92,7 +92,6 @@ export async function startProcessor(host: Host, configuration: string): Promise
     host,
     logger: host.logger,
     http: httpClientOn(host),
-    httpListener: { listen: unavailable },
     datagrams: { listen: unavailable },
     glob: unavailable,
     readText: unavailable,

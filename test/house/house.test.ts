@@ -51,7 +51,6 @@ const interfacesOfHost = [
   'seldom.ts',
   'retries.ts',
   'few-lines.ts',
-  'browser-guard.ts',
   'request-head.ts',
   'trust.ts',
   'certificate-names.ts',

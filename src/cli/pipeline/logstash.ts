@@ -7,7 +7,6 @@ import { glob } from 'tinyglobby'
 import { consoleLogger } from '../../host/logger.ts'
 import { nodeDatagrams } from '../../host/node-datagrams.ts'
 import { nodeHttpClient } from '../../host/node-http.ts'
-import { nodeHttpListener } from '../../host/node-http-server.ts'
 import { nodeUserCode } from '../../host/node-user-code.ts'
 import { nodeWatchdog } from '../../host/node-watchdog.ts'
 import { nodeHost } from '../../host/node.ts'
@@ -78,7 +77,6 @@ function worldOf(settings: LogstashSettings, io: ToolIo, logger: Logger): Omit<P
     host,
     logger,
     http: nodeHttpClient(),
-    httpListener: nodeHttpListener(),
     datagrams: nodeDatagrams,
     glob: (pattern) => glob(pattern.replaceAll('\\', '/'), { absolute: true, expandDirectories: false }),
     watchdog: nodeWatchdog(),
@@ -127,7 +125,7 @@ function reloadMs(settings: LogstashSettings): number {
   return durationIn(text, 's') ?? fail(`config.reload.interval ${text}: expected a duration such as 3s`)
 }
 
-async function monitoring(settings: LogstashSettings, pipelines: Pipelines, { host, httpListener }: Omit<PluginIo, 'deadLetters'>) {
+async function monitoring(settings: LogstashSettings, pipelines: Pipelines, { host }: Omit<PluginIo, 'deadLetters'>) {
   const range = settings.get('api.http.port') ?? '9600-9700'
   const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(range) ?? fail(`api.http.port ${range}: write 9600 or 9600-9700`)
   const hostName = host.network.hostName()
@@ -138,7 +136,7 @@ async function monitoring(settings: LogstashSettings, pipelines: Pipelines, { ho
   try {
     return await startMonitoring({
       pipelines,
-      listener: httpListener,
+      listener: host.httpListener,
       host: settings.get('api.http.host') ?? '127.0.0.1',
       ports: Array.from({ length: Number(to) - Number(from) + 1 }, (_, index) => Number(from) + index),
       nodeName: settings.get('node.name') ?? hostName,

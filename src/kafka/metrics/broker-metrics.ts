@@ -4,7 +4,7 @@ import type { GroupCoordinator } from '../groups/group-coordinator.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
-import type { MetricsText } from './text.ts'
+import type { MetricsText } from '../../metrics/text.ts'
 import type { Traffic, TopicTraffic } from './traffic.ts'
 
 export interface BrokerState {

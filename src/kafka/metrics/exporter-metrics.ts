@@ -5,7 +5,7 @@
 import { describeGroup, groupOffsets, lagOf } from '../admin/groups.ts'
 import type { KafkaClient } from '../client/client.ts'
 import type { BrokerState } from './broker-metrics.ts'
-import type { MetricsText } from './text.ts'
+import type { MetricsText } from '../../metrics/text.ts'
 
 export function writeTopicMetrics(out: MetricsText, { controller, metadata, replicas }: BrokerState): void {
   if (controller.isActive) {

@@ -1,14 +1,14 @@
 /** Serves a broker's metrics for Prometheus on `metrics.port`, at `/metrics`. */
 import type { Host } from '../../host/host.ts'
-import { processMetrics, ProcessWatch } from '../../metrics/process.ts'
-import { HttpServer, notFound } from '../../metrics/http-server.ts'
+import type { HttpServer } from '../../host/http.ts'
+import { ProcessWatch, writeProcessMetrics } from '../../metrics/process.ts'
+import { serveMetrics } from '../../metrics/pages.ts'
+import { MetricsText } from '../../metrics/text.ts'
 import { rotationMs } from '../../metrics/latency.ts'
 import { KafkaClient, type ClientOptions } from '../client/client.ts'
 import { writeBrokerMetrics, type BrokerState } from './broker-metrics.ts'
 import { writeGroupMetrics, writeTopicMetrics } from './exporter-metrics.ts'
-import { MetricsText } from './text.ts'
 
-const contentType = 'text/plain; version=0.0.4; charset=utf-8'
 /** Prometheus waits for 10 s by default. */
 const callTimeoutMs = 5_000
 
@@ -25,9 +25,7 @@ export class MetricsServer {
   ): Promise<MetricsServer> {
     const watch = new ProcessWatch()
     const own = new KafkaClient({ ...client, host, clientId: 'metrics', callTimeoutMs, requestTimeoutMs: callTimeoutMs })
-    const http = await HttpServer.start(host, { address: '0.0.0.0', port }, async (path) =>
-      path === '/metrics' ? { type: contentType, body: await textOf(host, state, own, watch) } : notFound('Metrics are at /metrics.\n'),
-    ).catch((error: Error) => {
+    const http = await serveMetrics(host, { address: '0.0.0.0', port }, () => textOf(host, state, own, watch)).catch((error: Error) => {
       watch.close()
       throw new Error(`metrics.port=${port}: ${error.message}; choose a free port`, { cause: error })
     })
@@ -65,14 +63,7 @@ async function textOf(host: Host, state: BrokerState, client: KafkaClient, watch
     // Another broker may be away. All other metrics matter more then.
     host.logger.named('kafka.metrics').warn('the metrics of consumer groups are incomplete', { because: (error as Error).message })
   }
-  for (const [sample, value] of processMetrics(host.clock.now())) {
-    const [, name, label, text] = /^(\w+)(?:\{(\w+)="(\w+)",\})?$/.exec(sample)!
-    const labels = label === undefined ? undefined : { [label]: text }
-    // The name of newer libraries.
-    if (name.startsWith('jvm_memory_bytes_')) out.gauge(name.replace(/bytes_(\w+)/, '$1_bytes'), value, labels)
-    if (name.endsWith('_total')) out.counter(name, value, labels)
-    else out.gauge(name, value, labels)
-  }
+  writeProcessMetrics(out, host.clock.now(), { withNewerNames: true })
   writeWatched(out, watch)
   return out.toString()
 }

@@ -1,6 +1,6 @@
 /** The interfaces of inputs and outputs, and the services that they receive. */
 import type { Datagrams, Host, Watchdog } from '../../host/host.ts'
-import type { HttpClient, HttpListener } from '../../host/http.ts'
+import type { HttpClient } from '../../host/http.ts'
 import type { DeadLetters, Refused } from './dead-letters.ts'
 import type { Deliver } from './deliver.ts'
 import type { Event, Fields } from './event/event.ts'
@@ -12,7 +12,6 @@ import type { Settings } from './settings.ts'
 export interface PluginIo extends PipelineContext {
   readonly host: Host
   readonly http: HttpClient
-  readonly httpListener: HttpListener
   readonly datagrams: Datagrams
   /** Returns the absolute paths of the matching files. */
   readonly glob: (pattern: string) => Promise<readonly string[]>

@@ -1,10 +1,11 @@
 /** The AdminServer: the information of the four-letter words, as JSON over HTTP. */
 import type { Host, ListenerTls } from '../../host/host.ts'
+import type { HttpReply, HttpServer } from '../../host/http.ts'
+import { page, plainPage, servePages } from '../../metrics/pages.ts'
 import type { AdminCommand } from './admin-command.ts'
 import { adminCommands, commandNames } from './admin-commands.ts'
 import type { ZooKeeperConfig } from './config.ts'
 import type { ServerFacts } from './facts.ts'
-import { HttpServer, notFound, type HttpAnswer } from '../../metrics/http-server.ts'
 
 export function startAdmin(
   host: Host,
@@ -13,15 +14,15 @@ export function startAdmin(
   tls: ListenerTls | undefined,
 ): Promise<HttpServer> {
   // Some commands reset statistics.
-  return HttpServer.start(host, { address, port, tls, changesOnGet: true }, (path, query) => answer(server, commandUrl, path, query))
+  return servePages(host, { address, port, tls, changesOnGet: true }, (path, query) => answer(server, commandUrl, path, query))
 }
 
-async function answer(server: ServerFacts, commandUrl: string, path: string, query: URLSearchParams): Promise<HttpAnswer> {
+async function answer(server: ServerFacts, commandUrl: string, path: string, query: URLSearchParams): Promise<HttpReply> {
   if (path === commandUrl || path === `${commandUrl}/`) {
     const links = [...commandNames()].map((name) => `<a href="${commandUrl}/${name}">${name}</a>\n<br/>\n`).join('')
-    return { type: 'text/html;charset=utf-8', body: links }
+    return page('text/html;charset=utf-8', links)
   }
-  if (!path.startsWith(`${commandUrl}/`)) return notFound(`Commands are under ${commandUrl}.\n`)
+  if (!path.startsWith(`${commandUrl}/`)) return plainPage(404, `Commands are under ${commandUrl}.`)
   const name = path.slice(commandUrl.length + 1)
   const command = adminCommands.get(name)
   let result: Record<string, unknown>
@@ -30,7 +31,7 @@ async function answer(server: ServerFacts, commandUrl: string, path: string, que
   } catch (error) {
     result = { command: (command as AdminCommand).names[0], error: (error as Error).message }
   }
-  return { type: 'application/json', body: `${prettyJson(result)}\n` }
+  return page('application/json', `${prettyJson(result)}\n`)
 }
 async function run(command: AdminCommand, server: ServerFacts, query: URLSearchParams): Promise<Record<string, unknown>> {
   const { error = null, ...facts } = await command.run(server, query)

@@ -1,18 +1,16 @@
 /**
  * The metrics of `mntr` in Prometheus' text format, under the names of Apache's PrometheusMetricsProvider. Those of queues between threads
  * and of caches are missing, because Ottla has neither.
- *
- *     counter  NAME 3     gauge  NAME 3  NAME{area="heap",} 3     summary  NAME{quantile="0.5",} 4  NAME_count 3  NAME_sum 12
  */
 import type { Host } from '../../host/host.ts'
-import { processMetrics } from '../../metrics/process.ts'
+import type { HttpServer } from '../../host/http.ts'
+import { serveMetrics } from '../../metrics/pages.ts'
+import { writeProcessMetrics } from '../../metrics/process.ts'
+import { MetricsText } from '../../metrics/text.ts'
 import type { ZooKeeperConfig } from './config.ts'
 import type { ServerFacts } from './facts.ts'
-import { HttpServer, notFound } from '../../metrics/http-server.ts'
 import type { Distribution } from '../../metrics/latency.ts'
 import { hasQuantiles, summariesOf } from './metrics.ts'
-
-const contentType = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** Metrics that never decrease. All others with a single number are gauges. */
 const counters = new Set([
@@ -38,7 +36,6 @@ const counters = new Set([
   'snapshot_error_count',
   'stale_sessions_expired',
   'watch_bytes',
-  'process_cpu_seconds_total',
 ])
 
 export function startPrometheus(
@@ -46,60 +43,32 @@ export function startPrometheus(
   settings: NonNullable<ZooKeeperConfig['prometheus']>,
   server: ServerFacts,
 ): Promise<HttpServer> {
-  return HttpServer.start(host, settings, async (path, query) => {
-    if (path !== '/metrics') return notFound('Metrics are at /metrics.\n')
+  return serveMetrics(host, settings, async (query) => {
+    const out = new MetricsText({ isLikeJava: true, only: query.getAll('name[]') })
     const metrics = await server.metrics()
+    writeMetrics(out, metrics, new Map(summariesOf(server)))
     if (settings.exportProcess) {
-      for (const [name, value] of processMetrics(host.clock.now())) metrics.set(name, value)
-      for (const [name, own] of [
-        ['process_open_fds', 'open_file_descriptor_count'],
-        ['process_max_fds', 'max_file_descriptor_count'],
-      ])
-        metrics.set(name, metrics.get(own) ?? '')
+      writeProcessMetrics(out, host.clock.now())
+      for (const kind of ['open', 'max']) {
+        const count = metrics.get(`${kind}_file_descriptor_count`)
+        if (typeof count === 'number') out.gauge(`process_${kind}_fds`, count)
+      }
     }
-    return {
-      type: contentType,
-      body: prometheusText(metrics, new Set(query.getAll('name[]')), new Map(summariesOf(server))),
-    }
+    return out.toString()
   })
 }
 
-/** `only` has the names of the requested samples; if it is empty, all are returned. `distributions` has the summaries. */
-function prometheusText(
-  metrics: ReadonlyMap<string, number | string>,
-  only: ReadonlySet<string>,
-  distributions: ReadonlyMap<string, Distribution>,
-): string {
-  const out: string[] = []
-  const add = (name: string, type: string, samples: Readonly<Record<string, number>>): void => {
-    const wanted = Object.entries(samples).filter(([sample]) => only.size === 0 || only.has(sample.replace(/\{.*/, '')))
-    if (wanted.length > 0)
-      out.push(
-        `# HELP ${name} ${name}`,
-        `# TYPE ${name} ${type}`,
-        ...wanted.map(([sample, value]) => `${sample} ${Number.isInteger(value) ? value.toFixed(1) : value}`),
-      )
-  }
+function writeMetrics(out: MetricsText, metrics: ReadonlyMap<string, number | string>, summaries: ReadonlyMap<string, Distribution>): void {
   for (const [name, value] of metrics) {
     if (typeof value !== 'number') continue
     // In `mntr` a summary consists of several metrics: avg_, min_, max_, cnt_, sum_, p50_ and so on.
     const [, figure, summary] = /^(avg|min|max|cnt|sum|p\d+)_(.*)$/.exec(name) ?? []
-    const count = metrics.get(`cnt_${summary}`)
-    if (typeof count !== 'number') add(name.replace(/\{.*/, ''), counters.has(name) ? 'counter' : 'gauge', { [name]: value })
+    if (typeof metrics.get(`cnt_${summary}`) !== 'number') out[counters.has(name) ? 'counter' : 'gauge'](name, value)
     else if (figure === 'cnt') {
-      const distribution = distributions.get(summary)
-      const quantiles = distribution
-        ? (hasQuantiles(summary) ? ['0.5', '0.9', '0.99'] : ['0.5']).map((part) => [
-            `${summary}{quantile="${part}",}`,
-            distribution.quantile(Number(part), { recent: true }) ?? Number.NaN,
-          ])
-        : []
-      add(summary, 'summary', {
-        ...Object.fromEntries(quantiles),
-        [`${summary}_count`]: count,
-        [`${summary}_sum`]: Number(metrics.get(`sum_${summary}`)),
-      })
+      const distribution = summaries.get(summary)
+      const parts = !distribution ? [] : hasQuantiles(summary) ? [0.5, 0.9, 0.99] : [0.5]
+      const quantiles = parts.map((part) => [part, distribution?.quantile(part, { recent: true }) ?? Number.NaN] as const)
+      out.summary(summary, value, Number(metrics.get(`sum_${summary}`)), quantiles)
     }
   }
-  return out.map((line) => `${line}\n`).join('')
 }

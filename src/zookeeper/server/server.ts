@@ -3,6 +3,7 @@
  * AdminServer.
  */
 import type { Connection, Host, LogFacts, Timer, TlsOptions } from '../../host/host.ts'
+import type { HttpServer } from '../../host/http.ts'
 import { FewLines } from '../../host/few-lines.ts'
 import { Seldom } from '../../host/seldom.ts'
 import type { Writer } from '../../wire/writer.ts'
@@ -39,7 +40,6 @@ import { LeaderWrites } from './leader-writes.ts'
 import { LearnerWrites } from './learner-writes.ts'
 import type { LocalSessionsConfig } from './local-sessions.ts'
 import { hex } from './hex.ts'
-import type { HttpServer } from '../../metrics/http-server.ts'
 import { rotationMs } from '../../metrics/latency.ts'
 import { metricsOf, summariesOf } from './metrics.ts'
 import { startPrometheus } from './prometheus.ts'

@@ -1,6 +1,6 @@
 /** A host with a clock that the test sets and a seeded random generator, without disk and network. */
 import type { Disk, Host, Network, Timer } from '../../../src/host/host.ts'
-import type { HttpClient } from '../../../src/host/http.ts'
+import type { HttpClient, HttpListener } from '../../../src/host/http.ts'
 import { silentLogger } from '../../../src/host/logger.ts'
 
 export class VirtualHost implements Host {
@@ -9,6 +9,7 @@ export class VirtualHost implements Host {
   readonly disk = undefined as unknown as Disk
   readonly network = undefined as unknown as Network
   readonly http = undefined as unknown as HttpClient
+  readonly httpListener = undefined as unknown as HttpListener
   readonly #timers = new Set<{ at: number; every: number | undefined; fire: () => void }>()
   #random = 0
   readonly clock = { now: () => this.now, monotonic: () => this.now - 1_600_000_000_000 }

@@ -1,6 +1,6 @@
 /** Shared code for tests of the log: a host with a virtual disk, a log manager, and simple records. */
 import type { Clock, Disk, Host, LogFacts, Logger, Network, Timers } from '../../../src/host/host.ts'
-import type { HttpClient } from '../../../src/host/http.ts'
+import type { HttpClient, HttpListener } from '../../../src/host/http.ts'
 import { silentLogger } from '../../../src/host/logger.ts'
 import { isRefused, type AppendOutcome } from '../../../src/kafka/log/append.ts'
 import { logConfigDefaults, type LogConfig } from '../../../src/kafka/log/log-config.ts'
@@ -44,6 +44,7 @@ export function hostOn(disk: Disk, { start = 1_700_000_000_000, logger = silentL
     disk,
     network: undefined as unknown as Network,
     http: undefined as unknown as HttpClient,
+    httpListener: undefined as unknown as HttpListener,
     logger,
     pass(ms) {
       now += ms

@@ -6,7 +6,6 @@ import { glob } from 'tinyglobby'
 import { onTestFinished } from 'vitest'
 import { silentLogger } from '../../../src/host/logger.ts'
 import { nodeDatagrams } from '../../../src/host/node-datagrams.ts'
-import { nodeHttpListener } from '../../../src/host/node-http-server.ts'
 import { nodeHttpClient } from '../../../src/host/node-http.ts'
 import { nodeWatchdog } from '../../../src/host/node-watchdog.ts'
 import { nodeHost } from '../../../src/host/node.ts'
@@ -43,7 +42,6 @@ export function liveIo(dataDir: string, changes: Partial<PluginIo> = {}): Plugin
     host,
     dataDir,
     http: nodeHttpClient(),
-    httpListener: nodeHttpListener(),
     datagrams: nodeDatagrams,
     glob: (pattern) => glob(pattern, { absolute: true, expandDirectories: false }),
     watchdog: nodeWatchdog(),

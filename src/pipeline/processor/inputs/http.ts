@@ -88,7 +88,7 @@ export const http: InputFactory = (settings, io, make) => {
   let wake = (): void => {}
   return {
     async run(deliver) {
-      const listener = await io.httpListener.listen({ host, port, bodyBytesMax, tls, browsers }, (request) => answer(request, deliver))
+      const listener = await io.host.httpListener.listen({ host, port, bodyBytesMax, tls, browsers }, (request) => answer(request, deliver))
       io.logger.info('listening for HTTP requests', { host, port: listener.port })
       if (!isStopped) await new Promise<void>((done) => (wake = done))
       await listener.close()
