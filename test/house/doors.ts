@@ -218,6 +218,7 @@ export const aboutTheProcess: Readonly<Record<string, string>> = {
 export const pureOfNode: Readonly<Record<string, readonly string[] | '*'>> = {
   'yaml': '*',
   're2js': '*',
+  'jose/jws/compact/verify': '*',
   'node:assert': '*',
   'node:buffer': ['isUtf8'],
   'node:assert/strict': '*',
