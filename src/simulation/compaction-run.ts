@@ -12,14 +12,14 @@ import { CompactionLaws, type Seen } from './checkers/compaction.ts'
 import { ReplicaLaws } from './checkers/replicas.ts'
 import { Violation } from './checkers/violation.ts'
 import { Faults, type FaultKind } from './faults.ts'
-import { kafkaPort, SimulatedBroker } from './kafka-broker.ts'
+import { clusterSettings, kafkaPort, SimulatedBroker } from './kafka-broker.ts'
 import { compacted, KeyedProducer, KeyedTransactions, seenOf, ViewReader, type CompactionFacts } from './kafka-compaction.ts'
 import { Machine, type LogLine } from './machine.ts'
 import { SimulatedNetwork } from './network.ts'
 import type { RunOptions, RunReport } from './run.ts'
 import { ClusterWatch } from './watch-cluster.ts'
 import { World } from './world.ts'
-import { SimulatedZooKeeper, zooKeeperPort } from './zookeeper-server.ts'
+import { SimulatedZooKeeper } from './zookeeper-server.ts'
 
 const allKinds: readonly FaultKind[] = [
   'swap',
@@ -49,54 +49,35 @@ export async function runCompaction({ seed, onTrace, faultyMs = 20_000, kinds, s
   const network = new SimulatedNetwork(world)
   const laws = new CompactionLaws()
   const replicaLaws = new ReplicaLaws()
-  let fail!: (violation: unknown) => void
-  const failed = new Promise<never>((_, reject) => (fail = reject))
-  failed.catch(() => {})
   let cleanings = 0
   const checkLine = (line: LogLine): void => {
     if (line.event === 'compacted') cleanings++
     const bug = bugIn(line)
-    if (bug) fail(bug)
+    if (bug) world.fail(bug)
   }
   const machineOf = (name: string, address: string): Machine => new Machine(world, network, { name, address, onLog: checkLine })
   const zookeeper = new SimulatedZooKeeper(world, machineOf('zookeeper', '10.0.0.1'), {
     settings: { tickTime: 500, snapCount: 200, maxClientCnxns: 0 },
-    violated: fail,
   })
-  const replicas = String(brokerCount)
   const brokers = Array.from(
     { length: brokerCount },
     (_, id) =>
       new SimulatedBroker(world, machineOf(`broker-${id}`, `10.0.0.${id + 2}`), {
         id,
         settings: {
-          'zookeeper.connect': `zookeeper:${zooKeeperPort}/kafka`,
-          'zookeeper.session.timeout.ms': String(2_000 + world.random.below(4_000)),
-          'zookeeper.connection.timeout.ms': '4000',
+          ...clusterSettings(world, brokerCount),
           'offsets.topic.num.partitions': '1',
-          'offsets.topic.replication.factor': replicas,
-          'transaction.state.log.num.partitions': '2',
-          'transaction.state.log.replication.factor': replicas,
-          'transaction.state.log.min.isr': String(Math.min(2, brokerCount)),
-          'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
-          'min.insync.replicas': String(Math.min(2, brokerCount)),
-          'replica.lag.time.max.ms': '3000',
           'log.flush.interval.messages': '1',
-          'log.index.size.max.bytes': '400',
-          'log.index.interval.bytes': '200',
           'transaction.state.log.segment.bytes': '2000',
           'log.flush.offset.checkpoint.interval.ms': '2000',
-          'group.initial.rebalance.delay.ms': '0',
-          'log.cleaner.dedupe.buffer.size': '2000000',
           'log.cleaner.backoff.ms': String(100 + world.random.below(500)),
           'log.cleaner.min.cleanable.ratio': '0.01',
           'log.cleaner.delete.retention.ms': String(deleteRetentionMs),
           'log.segment.delete.delay.ms': '1000',
         },
-        violated: fail,
       }),
   )
-  const watch = new ClusterWatch(world, { brokers, laws: replicaLaws, violated: fail })
+  const watch = new ClusterWatch(world, { brokers, laws: replicaLaws })
   const leading = (partition: number) =>
     brokers.find(({ broker, machine }) => machine.isRunning && broker?.services.replicas.find(compacted, partition)?.leading)
   const factsOf = (index: number, name: string): CompactionFacts => ({
@@ -105,7 +86,6 @@ export async function runCompaction({ seed, onTrace, faultyMs = 20_000, kinds, s
     partitionCount,
     deleteRetentionMs,
     bootstrapServers: brokers.map(({ machine }) => `${machine.name}:${kafkaPort}`).join(','),
-    violated: fail,
     machine: machineOf(`${name}-${index}`, `10.0.1.${index}`),
     calmMs: () => faults.calmMs,
     leader: (partition) => leading(partition)?.machine.name,
@@ -187,12 +167,9 @@ export async function runCompaction({ seed, onTrace, faultyMs = 20_000, kinds, s
     for (const { ids, isCommitted } of marked) laws.marked(who, ids, isCommitted)
     laws.producers(who, log.producers(), producers.describe())
   }
-  await world.runUntil(Promise.race([story(), failed]), faultyMs + 600_000)
+  await world.runUntil(story(), faultyMs + 600_000)
   return {
-    seed,
-    virtualMs: world.now,
-    events: world.events,
-    traceSum: world.traceSum,
+    ...world.figures,
     faults: faults.counts,
     laws: new Map([...replicaLaws.counts, ...laws.counts]),
     operations: actors.reduce((sum, { operations }) => sum + operations, 0),

@@ -133,16 +133,6 @@ export async function runEnsemble({
   let leaderships = 0
   let reconfigured = 0
   let ghosts = 0
-  let fail!: (violation: unknown) => void
-  const failed = new Promise<never>((_, reject) => (fail = reject))
-  failed.catch(() => {})
-  const guarded = (check: () => void): void => {
-    try {
-      check()
-    } catch (violation) {
-      fail(violation)
-    }
-  }
 
   const core = ['zookeeper-1', 'zookeeper-2', 'zookeeper-3']
   const machines = isReconfigured ? [...core, 'zookeeper-4'] : core
@@ -164,22 +154,21 @@ export async function runEnsemble({
         members: core,
         number: index + 1,
         isReconfigurable: isReconfigured,
-        violated: fail,
         onStarted: (server) =>
           watchReplica(server, {
             laws: zab,
-            violated: fail,
+            report: world.check,
             leads: (leadership) => {
               leaderships++
-              guarded(() => furnished(server.tree, leadership))
+              world.check(() => furnished(server.tree, leadership))
             },
-            sessionEnds: (session, leadership) => guarded(() => laws.sessions.ends(session, leadership, silentMs)),
+            sessionEnds: (session, leadership) => world.check(() => laws.sessions.ends(session, leadership, silentMs)),
           }),
       }),
   )
   function checkLine(line: LogLine): void {
     const bug = bugIn(line)
-    if (bug) fail(bug)
+    if (bug) world.fail(bug)
   }
   /** The time since any member last received data of a client. Undefined if the members may have been unable to tell their leader. */
   function silentMs(client: string, timeoutMs: number): number | undefined {
@@ -210,7 +199,6 @@ export async function runEnsemble({
         laws,
         registerCount,
         connect: machines.map((name) => `${name}:${zooKeeperPort}`).join(','),
-        violated: fail,
         readsAreFresh: false,
         thinkMs,
         settledEpoch: () => zab.settledEpoch,
@@ -242,7 +230,7 @@ export async function runEnsemble({
   async function comes(when: string): Promise<void> {
     const since = world.now
     const late = world.schedule(recoveryMs, () =>
-      fail(
+      world.fail(
         new Violation(
           'an ensemble serves again after the last fault',
           `${Math.round(world.now - since)} ms ${when}: ${members.map(({ server, machine }) => `${machine.name} ${server?.mode}`).join(', ')}`,
@@ -271,7 +259,6 @@ export async function runEnsemble({
           laws,
           registerCount,
           connect: machines.map((name) => `${name}:${zooKeeperPort}`).join(','),
-          violated: fail,
           readsAreFresh: false,
           machine: new Machine(world, network, { name: 'operator', address: '10.0.1.100', onLog: () => {} }),
           sessionTimeoutMs: 10_000,
@@ -325,14 +312,11 @@ export async function runEnsemble({
     const [, ...same] = new Set(ends.map((end) => end.split(' ').slice(2).join(' ')))
     if (same.length > 0) throw new Violation('all members have the same tree after the last fault', ends.join('; '))
   }
-  await world.runUntil(Promise.race([story(), failed]), faultyMs + 200_000).catch((error: unknown) => {
+  await world.runUntil(story(), faultyMs + 200_000).catch((error: unknown) => {
     throw error instanceof NothingLeftError ? new Violation('an ensemble serves again after the last fault', error.message) : error
   })
   return {
-    seed,
-    virtualMs: world.now,
-    events: world.events,
-    traceSum: world.traceSum,
+    ...world.figures,
     faults: faults.counts,
     operations: clients.reduce((sum, client) => sum + client.operations, 0),
     laws: new Map([

@@ -4,10 +4,29 @@ import { readBrokerConfig } from '../kafka/config/broker-settings.ts'
 import { Violation } from './checkers/violation.ts'
 import type { Machine } from './machine.ts'
 import type { World } from './world.ts'
+import { zooKeeperPort } from './zookeeper-server.ts'
 
 export const kafkaPort = 9092
 /** The pause before a broker that failed to start is started again. */
 const againMs = 1_000
+
+/** Short timeouts, small indexes, and a replica of each internal topic on every broker. */
+export const clusterSettings = (world: World, brokerCount: number): Record<string, string> => ({
+  'zookeeper.connect': `zookeeper:${zooKeeperPort}/kafka`,
+  'zookeeper.session.timeout.ms': String(2_000 + world.random.below(4_000)),
+  'zookeeper.connection.timeout.ms': '4000',
+  'offsets.topic.replication.factor': String(brokerCount),
+  'transaction.state.log.num.partitions': '2',
+  'transaction.state.log.replication.factor': String(brokerCount),
+  'transaction.state.log.min.isr': String(Math.min(2, brokerCount)),
+  'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
+  'min.insync.replicas': String(Math.min(2, brokerCount)),
+  'replica.lag.time.max.ms': '3000',
+  'log.index.size.max.bytes': '400',
+  'log.index.interval.bytes': '200',
+  'group.initial.rebalance.delay.ms': '0',
+  'log.cleaner.dedupe.buffer.size': '2000000',
+})
 
 export class SimulatedBroker {
   readonly id: number
@@ -18,18 +37,12 @@ export class SimulatedBroker {
   broker: Broker | undefined
   readonly #world: World
   readonly #settings: Readonly<Record<string, string>>
-  readonly #violated: (violation: unknown) => void
 
-  constructor(
-    world: World,
-    machine: Machine,
-    facts: { id: number; settings: Readonly<Record<string, string>>; violated: (violation: unknown) => void },
-  ) {
+  constructor(world: World, machine: Machine, facts: { id: number; settings: Readonly<Record<string, string>> }) {
     this.#world = world
     this.machine = machine
     this.id = facts.id
     this.#settings = facts.settings
-    this.#violated = facts.violated
   }
 
   start(): void {
@@ -53,7 +66,7 @@ export class SimulatedBroker {
           error.constructor.name === 'RegistrationRefusedError' ||
           /zookeeper|session/i.test(`${error.name} ${error.constructor.name} ${error.message}`)
         if (!isOfZooKeeper && this.machine.disk.failure({ kind: 'write', path: '/' }) === undefined) {
-          return this.#violated(
+          return this.#world.fail(
             new Violation('a broker starts with its own files', `start ${life} of ${this.machine.name}: ${error.stack}`),
           )
         }

@@ -23,7 +23,6 @@ export interface ActorFacts {
   readonly machine: Machine
   readonly bootstrapServers: string
   readonly partitionCount: number
-  readonly violated: (violation: unknown) => void
 }
 export interface KafkaClientFacts extends ActorFacts {
   readonly laws: LogLaws
@@ -33,6 +32,15 @@ export interface KafkaClientFacts extends ActorFacts {
 
 /** Whether the outcome is unknown or a retry may help. */
 const passes = (error: unknown): boolean => error instanceof ConnectionError || (error instanceof RefusedError && error.error.retriable)
+
+/** For a failed fetch from an offset that the client has reached by reading. */
+export const lostIfOutOfRange = (partition: number, from: number) => (error: unknown) => {
+  if (!(error instanceof RefusedError) || error.error !== errors.offsetOutOfRange) throw error
+  throw new Violation(
+    'what a client has read is never lost',
+    `partition ${partition} was read up to offset ${from}, which is now out of range`,
+  )
+}
 
 /** Runs one step after the other until it is stopped. Transient errors are counted, all others are reported as violations. */
 export abstract class Actor<Facts extends ActorFacts = KafkaClientFacts> {
@@ -66,6 +74,29 @@ export abstract class Actor<Facts extends ActorFacts = KafkaClientFacts> {
   slowDown(): void {
     this.#pauseMsMax = 400
   }
+  /** One Fetch from a partition's leader. Undefined if the response lacks the partition. */
+  protected async fetchPart(
+    at: { topic: string; partition: number; from: number },
+    { maxWaitMs, maxBytes = 20_000, isCommitted = false }: { maxWaitMs: number; maxBytes?: number; isCommitted?: boolean },
+  ) {
+    const topics = [{ topic: at.topic, partitions: [{ partition: at.partition, fetchOffset: at.from, partitionMaxBytes: maxBytes }] }]
+    const answer = await this.client.call(
+      { kind: 'leader', topic: at.topic, partition: at.partition },
+      Fetch,
+      { maxWaitMs, minBytes: 1, maxBytes, isolationLevel: isCommitted ? 1 : 0, topics },
+      {
+        versionMax: 12,
+        errorsIn: ({ responses, errorCode }) => [{ errorCode }, ...responses.flatMap(({ partitions }) => partitions)],
+        callTimeoutMs: 0,
+      },
+    )
+    return answer.responses.at(0)?.partitions.at(0)
+  }
+  protected async newIdentity(): Promise<{ producerId: number; producerEpoch: number }> {
+    const request = { transactionalId: null, transactionTimeoutMs: 60_000 }
+    const { producerId, producerEpoch } = await this.client.call({ kind: 'any' }, InitProducerId, request)
+    return { producerId, producerEpoch }
+  }
   async run(): Promise<void> {
     try {
       while (!this.stopped) {
@@ -79,7 +110,7 @@ export abstract class Actor<Facts extends ActorFacts = KafkaClientFacts> {
         }
       }
     } catch (error) {
-      this.facts.violated(error)
+      this.facts.world.fail(error)
     }
   }
   protected abstract step(): Promise<void>
@@ -134,13 +165,7 @@ export class IdempotentProducer extends RecordProducer {
   #batch: { partition: number; values: readonly string[] } | undefined
 
   protected async step(): Promise<void> {
-    if (!this.#identity) {
-      const { producerId, producerEpoch } = await this.client.call({ kind: 'any' }, InitProducerId, {
-        transactionalId: null,
-        transactionTimeoutMs: 60_000,
-      })
-      this.#identity = { producerId, producerEpoch }
-    }
+    this.#identity ??= await this.newIdentity()
     const { random } = this
     this.#batch ??= {
       partition: random.below(this.facts.partitionCount),
@@ -186,14 +211,7 @@ export class Consumer extends Actor {
     if (this.random.chance(0.02)) this.#positions.set(partition, 0)
     if (this.random.chance(0.1)) return this.#askEnd(partition)
     const from = this.#positions.get(partition) ?? 0
-    const { records } = await this.fetch(partition, from).catch((error: unknown) => {
-      if (error instanceof RefusedError && error.error === errors.offsetOutOfRange)
-        throw new Violation(
-          'what a client has read is never lost',
-          `partition ${partition} was read up to offset ${from}, which is now out of range`,
-        )
-      throw error
-    })
+    const { records } = await this.fetch(partition, from).catch(lostIfOutOfRange(partition, from))
     if (records.length > 0) this.#positions.set(partition, records[records.length - 1].offset + 1)
   }
   async #askEnd(partition: number): Promise<void> {
@@ -213,23 +231,7 @@ export class Consumer extends Actor {
   async fetch(partition: number, from: number): Promise<{ records: { offset: number; value: string }[]; highWatermark: number }> {
     const { laws } = this.facts
     const floor = laws.begins(partition)
-    const answer = await this.client.call(
-      { kind: 'leader', topic, partition },
-      Fetch,
-      {
-        maxWaitMs: this.random.below(400),
-        minBytes: 1,
-        maxBytes: 20_000,
-        isolationLevel: 0,
-        topics: [{ topic, partitions: [{ partition, fetchOffset: from, partitionMaxBytes: 20_000 }] }],
-      },
-      {
-        versionMax: 12,
-        errorsIn: ({ responses, errorCode }) => [{ errorCode }, ...responses.flatMap(({ partitions }) => partitions)],
-        callTimeoutMs: 0,
-      },
-    )
-    const [part] = answer.responses[0]?.partitions ?? []
+    const part = await this.fetchPart({ topic, partition, from }, { maxWaitMs: this.random.below(400) })
     if (!part) return { records: [], highWatermark: -1 }
     laws.watermark(partition, floor, part.highWatermark)
     const records = [...decodeBatches(part.records ?? Buffer.alloc(0))]

@@ -4,8 +4,7 @@
  */
 import { AddPartitionsToTxn } from '../kafka/protocol/add-partitions-to-txn.ts'
 import { EndTxn } from '../kafka/protocol/end-txn.ts'
-import { errors, RefusedError } from '../kafka/protocol/errors.ts'
-import { Fetch } from '../kafka/protocol/fetch.ts'
+import { RefusedError } from '../kafka/protocol/errors.ts'
 import { InitProducerId } from '../kafka/protocol/init-producer-id.ts'
 import { Produce } from '../kafka/protocol/produce.ts'
 import { encodeBatch } from '../kafka/records/encode.ts'
@@ -13,7 +12,7 @@ import type { Record } from '../kafka/records/record.ts'
 import type { CompactionLaws, Entry, Seen } from './checkers/compaction.ts'
 import { Violation } from './checkers/violation.ts'
 import { readableRecords } from './committed-records.ts'
-import { Actor, type ActorFacts } from './kafka-clients.ts'
+import { Actor, lostIfOutOfRange, type ActorFacts } from './kafka-clients.ts'
 
 export const compacted = 'state'
 /** So few keys that each is written again and again. */
@@ -108,13 +107,7 @@ export class KeyedProducer extends KeyedActor {
   #batch: KeyedBatch | undefined
 
   protected async step(): Promise<void> {
-    if (!this.#identity) {
-      const { producerId, producerEpoch } = await this.client.call({ kind: 'any' }, InitProducerId, {
-        transactionalId: null,
-        transactionTimeoutMs: 60_000,
-      })
-      this.#identity = { producerId, producerEpoch }
-    }
+    this.#identity ??= await this.newIdentity()
     const { random } = this
     const old = random.chance(0.1) ? this.#last.get(random.below(this.facts.partitionCount)) : undefined
     // The checker compares the returned offset with the first one.
@@ -269,32 +262,8 @@ export class ViewReader extends Actor<CompactionFacts> {
     return true
   }
   async #fetch(partition: number, from: number): Promise<{ entries: Seen[]; next: number; end: number } | undefined> {
-    const answer = await this.client
-      .call(
-        { kind: 'leader', topic: compacted, partition },
-        Fetch,
-        {
-          maxWaitMs: this.random.below(100),
-          minBytes: 1,
-          maxBytes: this.#maxBytes,
-          isolationLevel: this.#isCommitted ? 1 : 0,
-          topics: [{ topic: compacted, partitions: [{ partition, fetchOffset: from, partitionMaxBytes: this.#maxBytes }] }],
-        },
-        {
-          versionMax: 12,
-          errorsIn: ({ responses, errorCode }) => [{ errorCode }, ...responses.flatMap(({ partitions }) => partitions)],
-          callTimeoutMs: 0,
-        },
-      )
-      .catch((error: unknown) => {
-        if (error instanceof RefusedError && error.error === errors.offsetOutOfRange)
-          throw new Violation(
-            'what a client has read is never lost',
-            `partition ${partition} was read up to offset ${from}, which is now out of range`,
-          )
-        throw error
-      })
-    const [part] = answer.responses[0]?.partitions ?? []
+    const options = { maxWaitMs: this.random.below(100), maxBytes: this.#maxBytes, isCommitted: this.#isCommitted }
+    const part = await this.fetchPart({ topic: compacted, partition, from }, options).catch(lostIfOutOfRange(partition, from))
     if (!part) return undefined
     const { next, records } = readableRecords(part, from, `partition ${partition}`, this.#isCommitted)
     const entries = records.map(seenOf)

@@ -38,7 +38,7 @@ export class GroupMember extends Actor {
     if (this.random.chance(0.01)) return this.facts.world.sleep(this.facts.world.between(sessionTimeoutMs, 3 * sessionTimeoutMs))
     const partitions = [...this.#next.keys()]
     if (this.#former >= 0 && partitions.length > 0 && this.random.chance(0.05))
-      return this.#commitLate(connection, partitions[this.random.below(partitions.length)])
+      return void (await this.#commitFor(this.#former, connection, partitions[this.random.below(partitions.length)]))
     if (partitions.length > 0 && this.random.chance(0.6)) return this.#commit(connection, partitions[this.random.below(partitions.length)])
     const { errorCode } = await connection.send(Heartbeat, { groupId: group, generationId: this.#generation, memberId: this.#memberId })
     this.#judge(errorCode)
@@ -119,27 +119,12 @@ export class GroupMember extends Actor {
   }
   async #commit(connection: KafkaConnection, partitionIndex: number): Promise<void> {
     const offset = this.#next.get(partitionIndex)!
-    const generation = this.#generation
-    const newest = this.#laws.newest(group)
-    this.#laws.commits(group, partitionIndex, offset)
-    const answer = await connection.send(
-      OffsetCommit,
-      {
-        groupId: group,
-        generationIdOrMemberEpoch: generation,
-        memberId: this.#memberId,
-        topics: [{ name: topic, partitions: [{ partitionIndex, committedOffset: offset, committedMetadata: '' }] }],
-      },
-      { version: 7 },
-    )
-    const { errorCode } = answer.topics[0].partitions[0]
+    const errorCode = await this.#commitFor(this.#generation, connection, partitionIndex)
     if (errorCode !== 0) return this.#judge(errorCode)
-    this.#laws.committed(group, partitionIndex, offset, { generation, newest })
     this.#next.set(partitionIndex, offset + 1)
   }
-  /** Commits for an old generation. The member is still in the group, but the commit must fail. */
-  async #commitLate(connection: KafkaConnection, partitionIndex: number): Promise<void> {
-    const generation = this.#former
+  /** Returns the error code. For an old generation the commit must fail, although the member is still in the group. */
+  async #commitFor(generation: number, connection: KafkaConnection, partitionIndex: number): Promise<number> {
     const offset = this.#next.get(partitionIndex)!
     const newest = this.#laws.newest(group)
     this.#laws.commits(group, partitionIndex, offset)
@@ -153,7 +138,9 @@ export class GroupMember extends Actor {
       },
       { version: 7 },
     )
-    if (answer.topics[0].partitions[0].errorCode === 0) this.#laws.committed(group, partitionIndex, offset, { generation, newest })
+    const { errorCode } = answer.topics[0].partitions[0]
+    if (errorCode === 0) this.#laws.committed(group, partitionIndex, offset, { generation, newest })
+    return errorCode
   }
   async #leave(connection: KafkaConnection): Promise<void> {
     const memberId = this.#memberId

@@ -10,7 +10,7 @@ import { TransactionLaws } from './checkers/transactions.ts'
 import { Violation } from './checkers/violation.ts'
 import { Faults, type FaultKind } from './faults.ts'
 import { type Actor, Committer, Consumer, IdempotentProducer, PlainProducer, topic, type KafkaClientFacts } from './kafka-clients.ts'
-import { kafkaPort, SimulatedBroker } from './kafka-broker.ts'
+import { clusterSettings, kafkaPort, SimulatedBroker } from './kafka-broker.ts'
 import { Administrator, grown } from './kafka-administrator.ts'
 import { GroupMember } from './kafka-groups.ts'
 import { CommittedReader, ledger, ledgerPartitions, TransactionalProducer } from './kafka-transactions.ts'
@@ -19,7 +19,7 @@ import { SimulatedNetwork } from './network.ts'
 import type { RunOptions, RunReport } from './run.ts'
 import { ClusterWatch } from './watch-cluster.ts'
 import { World } from './world.ts'
-import { SimulatedZooKeeper, zooKeeperPort } from './zookeeper-server.ts'
+import { SimulatedZooKeeper } from './zookeeper-server.ts'
 
 const allKinds: readonly FaultKind[] = [
   'stop',
@@ -52,55 +52,36 @@ async function run({ seed, onTrace, faultyMs = 30_000, ...options }: RunOptions,
   const world = new World({ seed, onTrace })
   const network = new SimulatedNetwork(world)
   const laws = new LogLaws({ watermarksMayLag: brokerCount > 1 })
-  let fail!: (violation: unknown) => void
-  const failed = new Promise<never>((_, reject) => (fail = reject))
-  failed.catch(() => {})
   const checkLine = (line: LogLine): void => {
     const bug = bugIn(line)
-    if (bug) fail(bug)
+    if (bug) world.fail(bug)
   }
   const machineOf = (name: string, address: string): Machine => new Machine(world, network, { name, address, onLog: checkLine })
 
   const zookeeper = new SimulatedZooKeeper(world, machineOf('zookeeper', '10.0.0.1'), {
     settings: { tickTime: 500, snapCount: 200, maxClientCnxns: 0 },
-    violated: fail,
   })
   // In every third seed of a cluster, only replication protects records against power cuts, as in the default configuration of brokers.
   const isUnsynced = options.scenario === undefined ? brokerCount > 1 && seed % 3 === 0 : options.scenario === 'unsynced'
-  const replicas = String(brokerCount)
   const brokers = Array.from(
     { length: brokerCount },
     (_, id) =>
       new SimulatedBroker(world, machineOf(brokerCount === 1 ? 'broker' : `broker-${id}`, `10.0.0.${id + 2}`), {
         id,
         settings: {
-          'zookeeper.connect': `zookeeper:${zooKeeperPort}/kafka`,
-          'zookeeper.session.timeout.ms': String(2_000 + world.random.below(4_000)),
-          'zookeeper.connection.timeout.ms': '4000',
+          ...clusterSettings(world, brokerCount),
           'offsets.topic.num.partitions': '2',
-          'offsets.topic.replication.factor': replicas,
-          'transaction.state.log.num.partitions': '2',
-          'transaction.state.log.replication.factor': replicas,
-          'transaction.state.log.min.isr': String(Math.min(2, brokerCount)),
-          'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
-          'min.insync.replicas': String(Math.min(2, brokerCount)),
-          'replica.lag.time.max.ms': '3000',
           ...(isUnsynced ? {} : { 'log.flush.interval.messages': '1' }),
           'log.segment.bytes': String(2_000 + world.random.below(20_000)),
-          'log.index.size.max.bytes': '400',
-          'log.index.interval.bytes': '200',
           'offsets.topic.segment.bytes': '4000',
           'log.flush.offset.checkpoint.interval.ms': '3000',
-          'group.initial.rebalance.delay.ms': '0',
           'group.min.session.timeout.ms': '1000',
-          'log.cleaner.dedupe.buffer.size': '2000000',
         },
-        violated: fail,
       }),
   )
   const replicaLaws = new ReplicaLaws()
   const cuts = new PowerCuts()
-  const watch = new ClusterWatch(world, { brokers, laws: replicaLaws, cuts, violated: fail })
+  const watch = new ClusterWatch(world, { brokers, laws: replicaLaws, cuts })
   let states: readonly InSync[] = []
   // A broker without a session does not count as a member of any ISR: the next controller will remove it.
   const isRegistered = (id: number): boolean => !zookeeper.server || zookeeper.server.tree.get(`/kafka/brokers/ids/${id}`) !== undefined
@@ -132,7 +113,6 @@ async function run({ seed, onTrace, faultyMs = 30_000, ...options }: RunOptions,
     partitionCount,
     acknowledged,
     bootstrapServers: brokers.map(({ machine }) => `${machine.name}:${kafkaPort}`).join(','),
-    violated: fail,
     machine: machineOf(`${name}-${index}`, `10.0.1.${index}`),
   })
   const consumer = new Consumer(factsOf(1, 'consumer'))
@@ -233,7 +213,7 @@ async function run({ seed, onTrace, faultyMs = 30_000, ...options }: RunOptions,
   }
   let lost: string | undefined
   try {
-    await world.runUntil(Promise.race([story(), failed]), faultyMs + 600_000)
+    await world.runUntil(story(), faultyMs + 600_000)
   } catch (error) {
     // A loss that a wide power cut explains ends the run and is reported.
     if (!(error instanceof Violation ? cuts.explains(error.law) : error instanceof RefusedError && cuts.wide > 0)) throw error
@@ -242,10 +222,7 @@ async function run({ seed, onTrace, faultyMs = 30_000, ...options }: RunOptions,
   }
   return {
     lost,
-    seed,
-    virtualMs: world.now,
-    events: world.events,
-    traceSum: world.traceSum,
+    ...world.figures,
     faults: faults.counts,
     laws: new Map([...replicaLaws.counts, ...transactionLaws.counts, ...groupLaws.counts]),
     operations: actors.reduce((sum, { operations }) => sum + operations, 0),

@@ -4,7 +4,6 @@ import { AddOffsetsToTxn } from '../kafka/protocol/add-offsets-to-txn.ts'
 import { AddPartitionsToTxn } from '../kafka/protocol/add-partitions-to-txn.ts'
 import { EndTxn } from '../kafka/protocol/end-txn.ts'
 import { RefusedError } from '../kafka/protocol/errors.ts'
-import { Fetch } from '../kafka/protocol/fetch.ts'
 import { InitProducerId } from '../kafka/protocol/init-producer-id.ts'
 import { OffsetFetch } from '../kafka/protocol/offset-fetch.ts'
 import { Produce } from '../kafka/protocol/produce.ts'
@@ -214,23 +213,7 @@ export class CommittedReader extends Actor {
     partition: number,
     from: number,
   ): Promise<{ values: string[]; next: number; lastStableOffset: number; highWatermark: number }> {
-    const answer = await this.client.call(
-      { kind: 'leader', topic: ledger, partition },
-      Fetch,
-      {
-        maxWaitMs: this.random.below(300),
-        minBytes: 1,
-        maxBytes: 20_000,
-        isolationLevel: 1,
-        topics: [{ topic: ledger, partitions: [{ partition, fetchOffset: from, partitionMaxBytes: 20_000 }] }],
-      },
-      {
-        versionMax: 12,
-        errorsIn: ({ responses, errorCode }) => [{ errorCode }, ...responses.flatMap(({ partitions }) => partitions)],
-        callTimeoutMs: 0,
-      },
-    )
-    const [part] = answer.responses[0]?.partitions ?? []
+    const part = await this.fetchPart({ topic: ledger, partition, from }, { maxWaitMs: this.random.below(300), isCommitted: true })
     if (!part) return { values: [], next: from, lastStableOffset: -1, highWatermark: -1 }
     const values: string[] = []
     const { next, records } = readableRecords(part, from, `partition ${partition}`)

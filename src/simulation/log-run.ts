@@ -27,9 +27,6 @@ const lives = 3
 export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): Promise<RunReport> {
   const world = new World({ seed, onTrace })
   const { random } = world
-  let fail!: (violation: unknown) => void
-  const failed = new Promise<never>((_, reject) => (fail = reject))
-  failed.catch(() => {})
   let isRecovering = false
   const checkLine = ({ level, event, facts }: LogLine): void => {
     if (level !== 'error' && level !== 'warn') return
@@ -37,7 +34,7 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
     const isAbout = ({ topic }: LogUser): boolean => String(facts?.['directory']).includes(`/${topic}-`)
     if (event === afterTruncation && users.find(isAbout)?.isTruncating) return
     const error = facts?.['error']
-    fail(
+    world.fail(
       new Violation('an intended deletion causes no warning', `${event} ${error instanceof Error ? error.stack : JSON.stringify(facts)}`),
     )
   }
@@ -74,7 +71,7 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
     'log.cleaner.dedupe.buffer.size': 100_000,
   }
   const users = [...configs.keys()].map(
-    (topic) => new LogUser({ world, topic, logDirs, isCompacted: configs.get(topic)!.cleanupPolicy.includes('compact'), violated: fail }),
+    (topic) => new LogUser({ world, topic, logDirs, isCompacted: configs.get(topic)!.cleanupPolicy.includes('compact') }),
   )
 
   async function story(): Promise<void> {
@@ -90,7 +87,7 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
       })
       isRecovering = false
       logs.onDirectoryFailure((directory, failure) =>
-        fail(new Violation('no log directory fails on a disk without faults', `${directory}: ${failure.stack}`)),
+        world.fail(new Violation('no log directory fails on a disk without faults', `${directory}: ${failure.stack}`)),
       )
       for (const user of users) await user.check(logs)
       if (life === lives) return logs.close()
@@ -123,14 +120,11 @@ export async function runLogs({ seed, onTrace, faultyMs = 1_500 }: RunOptions): 
       return 'EMFILE'
     }
   }
-  await world.runUntil(Promise.race([story(), failed]), faultyMs + 60_000)
+  await world.runUntil(story(), faultyMs + 60_000)
   const counts: Record<string, number> = {}
   for (const user of users) for (const [what, count] of user.counts) counts[what] = (counts[what] ?? 0) + count
   return {
-    seed,
-    virtualMs: world.now,
-    events: world.events,
-    traceSum: world.traceSum,
+    ...world.figures,
     faults: new Map(),
     operations: Object.values(counts).reduce((sum, count) => sum + count, 0),
     facts: counts,

@@ -20,7 +20,6 @@ interface LogUserFacts {
   readonly topic: string
   readonly logDirs: readonly string[]
   readonly isCompacted: boolean
-  readonly violated: (violation: unknown) => void
 }
 
 export class LogUser {
@@ -49,7 +48,7 @@ export class LogUser {
   }
   async use(used: UsedLogs): Promise<void> {
     this.#used = used.logs
-    await Promise.all([this.#change(used), this.#read(used), this.#read(used)]).catch(this.#facts.violated)
+    await Promise.all([this.#change(used), this.#read(used), this.#read(used)]).catch(this.#facts.world.fail)
   }
   /** Checks that every acknowledged record from the log start offset of the previous process on is in the log. */
   async check(logs: LogManager): Promise<void> {
@@ -68,7 +67,7 @@ export class LogUser {
     for (const offset of this.#written.keys()) if (offset < start) this.#written.delete(offset)
     for (const [offset, value] of this.#written)
       if (found.get(offset) !== value)
-        this.#facts.violated(
+        this.#facts.world.fail(
           new Violation(
             'acknowledged records are in the log',
             `${log.name} has ${found.get(offset)} at ${offset}, where ${value} was written; it has ${log.logStartOffset} to ${log.logEndOffset}`,

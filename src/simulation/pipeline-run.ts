@@ -34,38 +34,31 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
   const { random } = world
   const network = new SimulatedNetwork(world)
   const laws = new LineLaws()
-  let fail!: (violation: unknown) => void
-  const failed = new Promise<never>((_, reject) => (fail = reject))
-  failed.catch(() => {})
   /** The number of events that each start of the shipper has named as dropped. */
   const named: number[] = []
   const onLog = (line: LogLine): void => {
     const bug = bugIn(line)
-    if (bug) fail(bug)
+    if (bug) world.fail(bug)
     if (line.event !== 'dropping an event') return
     named[shipper.starts] = (named[shipper.starts] ?? 0) + 1
-    try {
-      laws.namedAsDropped(String(line.facts?.['line']))
-    } catch (violation) {
-      fail(violation)
-    }
+    world.check(() => laws.namedAsDropped(String(line.facts?.['line'])))
   }
   let machines = 0
   const machineOf = (name: string): Machine => new Machine(world, network, { name, address: `10.0.0.${++machines}`, onLog })
 
-  const { zookeeper, brokers } = kafkaOf(world, machineOf, { direct: 0, cluster: 3 }[scenario] ?? 1, fail)
+  const { zookeeper, brokers } = kafkaOf(world, machineOf, { direct: 0, cluster: 3 }[scenario] ?? 1)
   const servers = brokers.map(({ machine }) => `${machine.name}:${kafkaPort}`).join()
   let wrongShare = 0
   // The second search server is no part of the first one's cluster.
   const stores = ['store', 'stranger']
     .slice(0, 1 + random.below(2))
-    .map((name) => new Program(machineOf(name), fail, (host) => startStore(host, world, () => wrongShare)))
+    .map((name) => new Program(machineOf(name), world.fail, (host) => startStore(host, world, () => wrongShare)))
   const urls = stores.map(({ machine }) => `http://${machine.name}:${searchPort}`)
   const followsRotated = random.chance(0.6)
   const yml = filebeatYml({ servers, urls, followsRotated })
-  const shipper = new Program(machineOf('web'), fail, (host) => startShipper(host, yml))
+  const shipper = new Program(machineOf('web'), world.fail, (host) => startShipper(host, yml))
   const processors = zookeeper
-    ? [new Program(machineOf('processor'), fail, (host) => startProcessor(host, logstashConf(servers, urls)))]
+    ? [new Program(machineOf('processor'), world.fail, (host) => startProcessor(host, logstashConf(servers, urls)))]
     : []
   const writer = new LogWriter(world, shipper.machine, laws, { hasLargeLines: zookeeper !== undefined })
   const programs = [shipper, ...processors, ...stores]
@@ -174,7 +167,7 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
     const writing = writer.run()
     await world.sleep(2_000)
     const running = [writing, rotate(), faults.run()]
-    for (const work of running) work.catch(fail)
+    for (const work of running) work.catch(world.fail)
     await world.sleep(faultyMs)
     isOver = true
     wrongShare = 0
@@ -187,12 +180,9 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
     laws.complete(await arrivals())
     laws.counted('the shipper', shipper.running!.shipper.counts, named[shipper.starts] ?? 0)
   }
-  await world.runUntil(Promise.race([story(), failed]), faultyMs + 900_000)
+  await world.runUntil(story(), faultyMs + 900_000)
   return {
-    seed,
-    virtualMs: world.now,
-    events: world.events,
-    traceSum: world.traceSum,
+    ...world.figures,
     faults: faults.counts,
     operations: laws.written,
     facts: {
@@ -205,7 +195,7 @@ export async function runPipeline({ seed, onTrace, faultyMs = 30_000, ...options
 }
 
 /** Brokers flush every record: a power cut of a broker must not lose what it has acknowledged. */
-function kafkaOf(world: World, machineOf: (name: string) => Machine, count: number, violated: (violation: unknown) => void) {
+function kafkaOf(world: World, machineOf: (name: string) => Machine, count: number) {
   const settings = {
     'zookeeper.connect': `zookeeper:${zooKeeperPort}`,
     'zookeeper.session.timeout.ms': '3000',
@@ -224,8 +214,8 @@ function kafkaOf(world: World, machineOf: (name: string) => Machine, count: numb
     'group.min.session.timeout.ms': '1000',
   }
   return {
-    zookeeper: count === 0 ? undefined : new SimulatedZooKeeper(world, machineOf('zookeeper'), { settings: { tickTime: 500 }, violated }),
-    brokers: Array.from({ length: count }, (_, id) => new SimulatedBroker(world, machineOf(`broker-${id}`), { id, settings, violated })),
+    zookeeper: count === 0 ? undefined : new SimulatedZooKeeper(world, machineOf('zookeeper'), { settings: { tickTime: 500 } }),
+    brokers: Array.from({ length: count }, (_, id) => new SimulatedBroker(world, machineOf(`broker-${id}`), { id, settings })),
   }
 }
 

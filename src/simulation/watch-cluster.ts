@@ -15,34 +15,22 @@ export class ClusterWatch {
   readonly #brokers: readonly SimulatedBroker[]
   readonly #laws: ReplicaLaws
   readonly #cuts: PowerCuts
-  readonly #violated: (violation: unknown) => void
   readonly #overheard = new WeakSet<object>()
   readonly #lives = new WeakMap<object, number>()
   readonly #topicIds = new Map<string, string>()
   #replicas = 0
 
-  constructor(
-    world: World,
-    facts: { brokers: readonly SimulatedBroker[]; laws: ReplicaLaws; cuts?: PowerCuts; violated: (violation: unknown) => void },
-  ) {
+  constructor(world: World, facts: { brokers: readonly SimulatedBroker[]; laws: ReplicaLaws; cuts?: PowerCuts }) {
     this.#world = world
     this.#brokers = facts.brokers
     this.#laws = facts.laws
     this.#cuts = facts.cuts ?? new PowerCuts()
-    this.#violated = facts.violated
   }
   start(): void {
     this.#world.schedule(everyMs, () => {
-      this.#report(() => this.#look())
+      this.#world.check(() => this.#look())
       this.start()
     })
-  }
-  #report(call: () => void): void {
-    try {
-      call()
-    } catch (violation) {
-      this.#violated(violation)
-    }
   }
   #look(): void {
     const seen: SeenReplica[] = []
@@ -88,7 +76,7 @@ export class ClusterWatch {
   }
   /** An append was acknowledged. The replicas are observed at once, because its records must be there now. */
   acknowledged(partition: string, offset: number, minInsyncReplicas: number): void {
-    this.#report(() => {
+    this.#world.check(() => {
       this.#look()
       this.#laws.acknowledged(partition, offset, minInsyncReplicas)
     })
@@ -99,7 +87,7 @@ export class ClusterWatch {
     const shipped = replicas.refusalOf.bind(replicas)
     replicas.refusalOf = (request) => {
       const errorCode = shipped(request)
-      if (errorCode === 0) this.#report(() => this.#laws.obeyed(id, starts, request.controllerEpoch))
+      if (errorCode === 0) this.#world.check(() => this.#laws.obeyed(id, starts, request.controllerEpoch))
       return errorCode
     }
   }

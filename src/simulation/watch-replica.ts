@@ -8,23 +8,17 @@ import { Violation } from './checkers/violation.ts'
 
 interface ReplicaEvents {
   readonly laws: EnsembleLaws
-  readonly violated: (violation: unknown) => void
+  /** Runs a check, and ends the run if it throws. */
+  readonly report: (check: () => void) => void
   /** A leader has logged the end of a session. `leadership` identifies the leader and its epoch. */
   readonly sessionEnds: (session: bigint, leadership: string) => void
   readonly leads: (leadership: string) => void
 }
 
 /** Wraps the methods of a server that has just read its files. */
-export function watchReplica(server: ZooKeeperServer, { laws, violated, sessionEnds, leads }: ReplicaEvents): void {
+export function watchReplica(server: ZooKeeperServer, { laws, report, sessionEnds, leads }: ReplicaEvents): void {
   const { replica, tree, serverId } = server
   if (!replica) return
-  const report = (call: () => void): void => {
-    try {
-      call()
-    } catch (violation) {
-      violated(violation)
-    }
-  }
   const shipped: Pick<
     EnsembleReplica,
     'appendOwn' | 'commit' | 'truncate' | 'finishInstall' | 'abandonInstall' | 'serve' | 'stopServing' | 'writeEpoch'

@@ -50,11 +50,29 @@ export class World {
   readonly #heap: Event[] = []
   readonly #endOfTurn = nodeHost().timers.endOfTurn
   #order = 0
+  #reject!: (violation: unknown) => void
+  readonly #failed = new Promise<never>((_, reject) => (this.#reject = reject))
 
   constructor({ seed, onTrace }: WorldOptions) {
     this.seed = seed
     this.random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ 0x2545f491)
     this.#onTrace = onTrace
+    this.#failed.catch(() => {})
+  }
+
+  /** Ends the run: `runUntil` rejects with the first violation. */
+  readonly fail = (violation: unknown): void => this.#reject(violation)
+  /** Runs a check inside the code under test, which must not see its violation. */
+  readonly check = (laws: () => void): void => {
+    try {
+      laws()
+    } catch (violation) {
+      this.fail(violation)
+    }
+  }
+  /** The part of a report that every kind of run has. */
+  get figures(): { seed: number; virtualMs: number; events: number; traceSum: number } {
+    return { seed: this.seed, virtualMs: this.now, events: this.events, traceSum: this.traceSum }
   }
 
   trace(line: string): void {
@@ -81,8 +99,9 @@ export class World {
     return new Promise((done) => this.schedule(ms, done, owner))
   }
 
-  /** Runs events until the promise settles, and returns its result. Rejects after `limitMs` of virtual time. */
-  async runUntil<T>(promise: Promise<T>, limitMs: number): Promise<T> {
+  /** Runs events until the story settles, and returns its result. Rejects after `limitMs` of virtual time. */
+  async runUntil<T>(story: Promise<T>, limitMs: number): Promise<T> {
+    const promise = Promise.race([story, this.#failed])
     let settled = false
     const settle = (): void => {
       settled = true

@@ -34,7 +34,6 @@ interface ClientFacts {
   readonly thinkMs?: number
   /** The epoch in which all members serve. Undefined if a member may not know yet that its epoch has ended. */
   readonly settledEpoch?: () => number | undefined
-  readonly violated: (violation: unknown) => void
 }
 type Result = { zxid: bigint; path: string; kind: 'read' | 'write' } | undefined
 
@@ -94,7 +93,7 @@ export class SimulatedClient {
         await this.#step(zk)
       }
     } catch (error) {
-      this.#facts.violated(error)
+      this.#facts.world.fail(error)
     }
   }
 
@@ -129,7 +128,7 @@ export class SimulatedClient {
           if (event === 'connected') sessions.stands(id, this.machine.name)
           if (event === 'expired') this.#ended(zk, id)
         } catch (error) {
-          this.#facts.violated(error)
+          this.#facts.world.fail(error)
         }
       })
     } catch (error) {
@@ -292,7 +291,7 @@ export class SimulatedClient {
             if (set) this.watches.fires(set)
             else if (early++ > 0) throw new Violation('a watch fires once', `${this.machine.name} received two events for ${path}`)
           } catch (error) {
-            this.#facts.violated(error)
+            this.#facts.world.fail(error)
           }
         },
       }),

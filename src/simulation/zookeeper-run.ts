@@ -39,29 +39,25 @@ export async function runZooKeeper({ seed, onTrace, faultyMs = 40_000, kinds = a
   const world = new World({ seed, onTrace })
   const network = new SimulatedNetwork(world)
   const laws: Laws = { registers: new Registers(), sequences: new Sequences(), sessions: new SessionLaws() }
-  let fail!: (violation: unknown) => void
-  const failed = new Promise<never>((_, reject) => (fail = reject))
-  failed.catch(() => {})
 
-  const machine = new Machine(world, network, { name: 'zookeeper', address: '10.0.0.1', onLog: (line) => checkLine(line) })
+  const machine = new Machine(world, network, {
+    name: 'zookeeper',
+    address: '10.0.0.1',
+    onLog: (line) => world.check(() => checkLine(line)),
+  })
   const zookeeper = new SimulatedZooKeeper(world, machine, {
     settings: { tickTime, 'snapCount': 20 + world.random.below(100), 'znode.container.checkIntervalMs': 5_000, 'maxClientCnxns': 0 },
-    violated: fail,
   })
   function checkLine(line: LogLine): void {
     const { event, facts } = line
-    try {
-      const bug = bugIn(line)
-      if (bug) throw bug
-      if (event !== 'session expired') return
-      laws.sessions.expires(BigInt(String(facts?.['session'])), Number(facts?.['timeoutMs']), {
-        server: 'zookeeper',
-        start: zookeeper.starts,
-        silentMs: (client) => world.now - Math.max(zookeeper.startedAt, network.heardAt.get(`${client}>zookeeper`) ?? 0),
-      })
-    } catch (error) {
-      fail(error)
-    }
+    const bug = bugIn(line)
+    if (bug) throw bug
+    if (event !== 'session expired') return
+    laws.sessions.expires(BigInt(String(facts?.['session'])), Number(facts?.['timeoutMs']), {
+      server: 'zookeeper',
+      start: zookeeper.starts,
+      silentMs: (client) => world.now - Math.max(zookeeper.startedAt, network.heardAt.get(`${client}>zookeeper`) ?? 0),
+    })
   }
 
   const clients = Array.from(
@@ -72,7 +68,6 @@ export async function runZooKeeper({ seed, onTrace, faultyMs = 40_000, kinds = a
         laws,
         registerCount,
         connect: `zookeeper:${zooKeeperPort}`,
-        violated: fail,
         machine: new Machine(world, network, { name: `client-${index}`, address: `10.0.1.${index + 1}`, onLog: () => {} }),
         sessionTimeoutMs: 1_000 + world.random.below(7_000),
       }),
@@ -96,12 +91,9 @@ export async function runZooKeeper({ seed, onTrace, faultyMs = 40_000, kinds = a
     await Promise.all(running)
     await audit(world, clients, laws)
   }
-  await world.runUntil(Promise.race([story(), failed]), faultyMs + 600_000)
+  await world.runUntil(story(), faultyMs + 600_000)
   return {
-    seed,
-    virtualMs: world.now,
-    events: world.events,
-    traceSum: world.traceSum,
+    ...world.figures,
     faults: faults.counts,
     operations: clients.reduce((sum, client) => sum + client.operations, 0),
     facts: {

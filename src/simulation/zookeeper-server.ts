@@ -16,7 +16,6 @@ export class SimulatedZooKeeper {
   readonly #world: World
   readonly #settings: Readonly<Record<string, string | number | boolean>>
   readonly #members: readonly string[]
-  readonly #violated: (violation: unknown) => void
   readonly #isReconfigurable: boolean
   readonly #number: number
   readonly #onStarted: (server: ZooKeeperServer) => void
@@ -35,7 +34,6 @@ export class SimulatedZooKeeper {
       members?: readonly string[]
       number?: number
       isReconfigurable?: boolean
-      violated: (violation: unknown) => void
       onStarted?: (server: ZooKeeperServer) => void
     },
   ) {
@@ -47,7 +45,6 @@ export class SimulatedZooKeeper {
     this.#settings = facts.settings
     this.#isReconfigurable = facts.isReconfigurable === true
     if (this.#isReconfigurable) this.#enlist(this.#members.map((name, index) => `server.${index + 1}=${name}:2888:3888;${zooKeeperPort}`))
-    this.#violated = facts.violated
     this.#onStarted = facts.onStarted ?? (() => {})
   }
 
@@ -77,7 +74,7 @@ export class SimulatedZooKeeper {
           )
           this.#gaveUp(life)
         } else
-          this.#violated(
+          this.#world.fail(
             new Violation('a server starts with its own files', `start ${life} of ${this.machine.name}: ${(error as Error).message}`),
           )
       },

@@ -25,11 +25,9 @@ class Setup {
   readonly #network = new SimulatedNetwork(this.world)
   readonly broker: SimulatedBroker
   readonly client: KafkaClient
-  #failed: unknown
 
   constructor() {
-    const violated = (violation: unknown): void => void (this.#failed ??= violation)
-    new SimulatedZooKeeper(this.world, this.#machine('zookeeper', '10.0.0.1'), { settings: { tickTime: 500 }, violated }).start()
+    new SimulatedZooKeeper(this.world, this.#machine('zookeeper', '10.0.0.1'), { settings: { tickTime: 500 } }).start()
     this.broker = new SimulatedBroker(this.world, this.#machine('broker', '10.0.0.2'), {
       id: 0,
       settings: {
@@ -43,7 +41,6 @@ class Setup {
         'message.max.bytes': String(32 << 20),
         'log.flush.interval.messages': '1',
       },
-      violated,
     })
     this.broker.start()
     this.client = new KafkaClient({
@@ -60,7 +57,6 @@ class Setup {
   }
   async run(story: () => Promise<void>): Promise<void> {
     await this.world.runUntil(story(), 600_000)
-    if (this.#failed) throw this.#failed
   }
   async create(name: string, dirtyRatio: string, segmentBytes = 400): Promise<void> {
     const configs = Object.entries({
