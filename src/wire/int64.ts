@@ -58,3 +58,5 @@ export function int64Of(upper: number, lower: number): bigint {
   halves[low] = lower
   return whole[0]
 }
+/** An id of 64 bits as people read it in logs and commands: `0x` and lower-case hexadecimal. */
+export const hex = (id: bigint): string => `0x${BigInt.asUintN(64, id).toString(16)}`

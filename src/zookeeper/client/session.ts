@@ -2,6 +2,7 @@
  * The driver of one session. It connects to a server, matches replies to requests in order and sends pings. After a lost connection it
  * reconnects with the same session, its credentials and its watches.
  */
+import { hex } from '../../wire/int64.ts'
 import { MalformedError, Reader } from '../../wire/reader.ts'
 import { Writer } from '../../wire/writer.ts'
 import type { Connection, Host, Logger, Timer } from '../../host/host.ts'
@@ -14,7 +15,7 @@ import { AuthPacket, GetSASLRequest, SetSASLResponse, SetWatches, SetWatches2, W
 import { nameOf, RequestTooLargeError, ZooKeeperError } from './errors.ts'
 import { FrameReader } from './frame-reader.ts'
 import { parseConnectString, withoutChroot, type ServerAddress } from './paths.ts'
-import { Fifo } from './fifo.ts'
+import { Backlog } from '../protocol/backlog.ts'
 import { eventTypeOf, WatchRegistry, type Watcher, type WatchEvent } from './watches.ts'
 
 export type SessionState = 'connecting' | 'connected' | 'readOnly' | 'closed' | 'expired' | 'authFailed'
@@ -83,8 +84,8 @@ export class Session {
   readonly #options: SessionOptions
   readonly #servers: ServerAddress[]
   readonly #listeners = new Set<(event: SessionEvent) => void>()
-  readonly #queue = new Fifo<SessionRequest>()
-  readonly #pending = new Fifo<{ xid: number; request: SessionRequest }>()
+  readonly #queue = new Backlog<SessionRequest>()
+  readonly #pending = new Backlog<{ xid: number; request: SessionRequest }>()
   readonly #credentials: SentCredentials[] = []
   #credentialsSent: SentCredentials[] = []
   #state: SessionState = 'connecting'
@@ -162,11 +163,11 @@ export class Session {
 
   submit(request: SessionRequest): void {
     if (this.ended) return request.failed(this.#endError(request))
-    if (this.#queue.size >= (this.#options.queueMax ?? 100_000)) {
+    if (this.#queue.length >= (this.#options.queueMax ?? 100_000)) {
       return request.failed(
         new ZooKeeperError(
           errorCodes.systemError,
-          `${request.what}: ${this.#queue.size} requests already wait to be sent to ZooKeeper; send fewer at once`,
+          `${request.what}: ${this.#queue.length} requests already wait to be sent to ZooKeeper; send fewer at once`,
           request.path,
         ),
       )
@@ -328,7 +329,7 @@ export class Session {
     const reader = new Reader(frame)
     const { timeOut, sessionId, passwd, readOnly = false } = readConnectResponse(reader)
     if (timeOut <= 0) {
-      this.#log.info('session expired', { session: hexId(this.#id), server: `${server.host}:${server.port}` })
+      this.#log.info('session expired', { session: hex(this.#id), server: `${server.host}:${server.port}` })
       this.#end('expired')
       return false
     }
@@ -344,7 +345,7 @@ export class Session {
     this.#unanswered = 0
     this.#state = readOnly ? 'readOnly' : 'connected'
     this.#log.debug('session established', {
-      session: hexId(sessionId),
+      session: hex(sessionId),
       server: `${server.host}:${server.port}`,
       timeoutMs: timeOut,
       before,
@@ -391,7 +392,7 @@ export class Session {
     if (!connection || !this.live) return
     const pieces: Uint8Array[] = []
     const inFlightMax = this.#options.inFlightMax ?? 1_000
-    while (!this.#full && this.#queue.size > 0 && this.#pending.size < inFlightMax) {
+    while (!this.#full && this.#queue.length > 0 && this.#pending.length < inFlightMax) {
       const request = this.#queue.shift() as SessionRequest
       const xid = this.#xid === xidMax ? 1 : this.#xid + 1
       try {
@@ -446,7 +447,7 @@ export class Session {
           throw reader.malformed(`a reply to request ${xid} where ${head ? `one to ${head.xid}` : 'none'} was expected`)
         }
         if (zxid > 0n) this.#lastZxid = zxid
-        if (this.#queue.size > 0) this.#flushSoon()
+        if (this.#queue.length > 0) this.#flushSoon()
         try {
           head.request.replied(errorCode, reader)
         } catch (error) {
@@ -544,7 +545,7 @@ export class Session {
     this.#credentialsSent = []
     if (this.ended) return
     this.#state = 'connecting'
-    this.#log.debug('connection lost', { session: hexId(this.#id), reason: this.#lostReason || 'closed by the server' })
+    this.#log.debug('connection lost', { session: hex(this.#id), reason: this.#lostReason || 'closed by the server' })
     this.#failAll()
     this.#emit('disconnected')
     this.#wake?.()
@@ -565,14 +566,14 @@ export class Session {
   }
   #failAll(): void {
     const waiting: SessionRequest[] = []
-    while (this.#pending.size > 0) waiting.push((this.#pending.shift() as { request: SessionRequest }).request)
-    while (this.#queue.size > 0) waiting.push(this.#queue.shift() as SessionRequest)
+    while (this.#pending.length > 0) waiting.push((this.#pending.shift() as { request: SessionRequest }).request)
+    while (this.#queue.length > 0) waiting.push(this.#queue.shift() as SessionRequest)
     for (const request of waiting) request.failed(this.#endError(request))
   }
   #endError({ what, path }: { what: string; path: string | undefined }): ZooKeeperError {
     switch (this.#state) {
       case 'expired':
-        return new ZooKeeperError(errorCodes.sessionExpired, `${what}: session ${hexId(this.#id)} has expired`, path)
+        return new ZooKeeperError(errorCodes.sessionExpired, `${what}: session ${hex(this.#id)} has expired`, path)
       case 'closed':
         return new ZooKeeperError(errorCodes.sessionExpired, `${what}: this client has been closed`, path)
       case 'authFailed':
@@ -635,7 +636,6 @@ function framed(xid: number, type: number, body: (writer: Writer) => void): Uint
   body(writer)
   return writer.finishFrame()
 }
-const hexId = (id: bigint): string => `0x${BigInt.asUintN(64, id).toString(16)}`
 
 function shuffled<T>(items: readonly T[], below: (below: number) => number): T[] {
   const list = [...items]

@@ -1,8 +1,8 @@
 /** The AdminServer's commands: a table of their names and results, with the keys of Apache's AdminServer. */
+import { hex } from '../../wire/int64.ts'
 import type { AdminCommand } from './admin-command.ts'
 import { ensembleCommands } from './admin-ensemble.ts'
 import type { ClientConnection } from './connection.ts'
-import { hex } from './hex.ts'
 import type { ServerFacts } from './facts.ts'
 import { hostPort } from '../../text/host-port.ts'
 import type { Latency } from '../../metrics/latency.ts'

@@ -1,4 +1,5 @@
 /** The AdminServer's commands for members of an ensemble. The results of a standalone server are those of Apache's. */
+import { hex } from '../../wire/int64.ts'
 import { hostPort } from '../../text/host-port.ts'
 import { counterOf, epochOf } from '../protocol/zxid.ts'
 import type { PeerAddress } from '../zab/quorum-config.ts'
@@ -35,7 +36,7 @@ function zabState(server: ServerFacts): Record<string, unknown> {
     election_address: addresses(own.addresses, ({ electionPort }) => electionPort),
     client_address: clientAddress(server),
     voting: membership.config.voters.has(serverId),
-    last_zxid: `0x${BigInt.asUintN(64, lastProcessedZxid).toString(16)}`,
+    last_zxid: hex(lastProcessedZxid),
     zab_epoch: epochOf(lastProcessedZxid),
     zab_counter: counterOf(lastProcessedZxid),
     zabstate: mode === 'looking' || mode === 'read-only' ? 'election' : 'broadcast',

@@ -1,4 +1,5 @@
 /** The connection of one client: reads its bytes, sends replies and events, and limits both. */
+import { hex } from '../../wire/int64.ts'
 import type { Connection } from '../../host/host.ts'
 import { MalformedError } from '../../wire/reader.ts'
 import { keeperState, permission, xid as xids } from '../protocol/op-codes.ts'
@@ -9,7 +10,6 @@ import { ClientStatistics } from './client-statistics.ts'
 import type { ConnectionOwner } from './connection-owner.ts'
 import { FrameBuffer } from './frame-buffer.ts'
 import { greet, type NewClient } from './handshake.ts'
-import { hex } from './hex.ts'
 import { Replies } from './replies.ts'
 import { Requests, type RequestingClient } from './requests.ts'
 

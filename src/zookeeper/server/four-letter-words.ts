@@ -1,6 +1,6 @@
 /** The four-letter words and their answers, in the format of Apache's server. */
+import { hex } from '../../wire/int64.ts'
 import type { ClientConnection } from './connection.ts'
-import { hex } from './hex.ts'
 import type { ServerFacts } from './facts.ts'
 import { digestVersion } from '../znodes/digest.ts'
 import type { Watcher } from '../znodes/watches.ts'

@@ -1,4 +1,5 @@
 /** The first bytes of a connection: a four-letter word, the handshake of a client, or another protocol. */
+import { hex } from '../../wire/int64.ts'
 import { Reader } from '../../wire/reader.ts'
 import { encodeConnectResponse, readConnectRequest, type ConnectRequestMessage } from '../protocol/connect.ts'
 import { passwordOf, type Session } from '../znodes/sessions.ts'
@@ -6,7 +7,6 @@ import type { ConnectionOwner } from './connection-owner.ts'
 import type { FrameBuffer } from './frame-buffer.ts'
 import { foreignClientOf } from './greeting.ts'
 import type { Replies } from './replies.ts'
-import { hex } from './hex.ts'
 
 /** A connection during its handshake. */
 export interface NewClient {

@@ -2,6 +2,7 @@
  * A ZooKeeper server, standalone or a member of an ensemble. It connects storage, tree, sessions, clients, four-letter words and the
  * AdminServer.
  */
+import { hex } from '../../wire/int64.ts'
 import type { Connection, Host, LogFacts, Timer, TlsOptions } from '../../host/host.ts'
 import type { HttpServer } from '../../host/http.ts'
 import { FewLines } from '../../host/few-lines.ts'
@@ -39,7 +40,6 @@ import { answerWord, argumentSizeOf } from './four-letter-words.ts'
 import { LeaderWrites } from './leader-writes.ts'
 import { LearnerWrites } from './learner-writes.ts'
 import type { LocalSessionsConfig } from './local-sessions.ts'
-import { hex } from './hex.ts'
 import { rotationMs } from '../../metrics/latency.ts'
 import { metricsOf, summariesOf } from './metrics.ts'
 import { startPrometheus } from './prometheus.ts'

@@ -1,4 +1,5 @@
 /** Creates, finds, expires and ends the sessions of a server, as its role requires. `Sessions` holds them. */
+import { hex } from '../../wire/int64.ts'
 import type { Clock, Logger, Timer, Timers } from '../../host/host.ts'
 import { errorCode } from '../protocol/errors.ts'
 import { op } from '../protocol/op-codes.ts'
@@ -6,7 +7,6 @@ import type { Id } from '../protocol/records.ts'
 import type { Session, Sessions } from '../znodes/sessions.ts'
 import type { ZnodeTree } from '../znodes/tree.ts'
 import type { Connections } from './connections.ts'
-import { hex } from './hex.ts'
 import { ownClients } from './leader-writes.ts'
 import { createsEphemeral, isFrom, type LocalSessionsConfig } from './local-sessions.ts'
 import { decides, noWrites, type Serving } from './serving.ts'

@@ -3,7 +3,7 @@
  * the protocol of Apache's `Leader` and `LearnerHandler`. Inputs are packets, ticks and finished work; outputs are packets and work to do.
  * The machine waits for each `persist`. The driver gives each learner's connection a key.
  */
-import { lowOf } from '../../wire/int64.ts'
+import { hex, lowOf } from '../../wire/int64.ts'
 import { AckSets, type AckSet } from './acknowledgements.ts'
 import { Backlog } from './backlog.ts'
 import type { CommittedTransaction } from './committed-log.ts'
@@ -111,7 +111,6 @@ interface Proposal {
   readonly config: QuorumConfig | undefined
 }
 
-const hex = (zxid: bigint): string => `0x${BigInt.asUintN(64, zxid).toString(16)}`
 /** The last counter of an epoch, as a signed number. The zxid after it belongs to the next epoch. */
 const counterMax = -1
 const epochMax = 0x7fff_ffff

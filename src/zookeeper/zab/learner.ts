@@ -4,6 +4,7 @@
  * in `afterwards` of a `persist` must be sent only when everything in it is durable. The driver carries out outputs in order, and gives the
  * machine a packet only when the work for the previous one is done.
  */
+import { hex } from '../../wire/int64.ts'
 import { MalformedError } from '../../wire/reader.ts'
 import { LearnerInfo, packetType, type QuorumPacket } from '../protocol/quorum.ts'
 import { counterOf, epochOf, zxidOf } from '../protocol/zxid.ts'
@@ -62,7 +63,6 @@ export type LearnerOutput =
 type Phase = 'connecting' | 'discovery' | 'synchronization' | 'proposals' | 'newLeader' | 'broadcast' | 'ended'
 
 export const protocolVersion = 0x10000
-const hex = (zxid: bigint): string => `0x${BigInt.asUintN(64, zxid).toString(16)}`
 export const packetOf = (type: number, zxid: bigint, data: Buffer | null = null): QuorumPacket => ({ type, zxid, data, authinfo: null })
 const nameOf = (type: number): string => Object.entries(packetType).find(([, value]) => value === type)?.[0] ?? String(type)
 
@@ -217,33 +217,18 @@ export class Learner {
     }
   }
   #beforeUpToDate(packet: QuorumPacket): LearnerOutput[] {
-    switch (packet.type) {
-      case packetType.proposal:
-        return this.#append(packet)
-      case packetType.commit:
-        return this.#commit(packet.zxid)
-      case packetType.commitAndActivate:
-        return this.#commitAndActivate(packet)
-      case packetType.inform:
-        return this.#inform(packet)
-      case packetType.informAndActivate:
-        return this.#informAndActivate(packet)
-      case packetType.upToDate: {
-        this.#phase = 'broadcast'
-        const held = this.#unacknowledged
-        this.#unacknowledged = []
-        return [
-          ...(this.#leadersConfig && !this.#isProposed(this.#leadersConfig)
-            ? [{ kind: 'configActivated', config: this.#leadersConfig, leader: undefined } as const]
-            : []),
-          { kind: 'send', packet: packetOf(packetType.ack, zxidOf(this.#epoch)) },
-          ...held.map((zxid): LearnerOutput => ({ kind: 'send', packet: packetOf(packetType.ack, zxid) })),
-          { kind: 'serve', epoch: this.#epoch },
-        ]
-      }
-      default:
-        return this.#others(packet)
-    }
+    if (packet.type !== packetType.upToDate) return this.#broadcast(packet)
+    this.#phase = 'broadcast'
+    const held = this.#unacknowledged
+    this.#unacknowledged = []
+    return [
+      ...(this.#leadersConfig && !this.#isProposed(this.#leadersConfig)
+        ? [{ kind: 'configActivated', config: this.#leadersConfig, leader: undefined } as const]
+        : []),
+      { kind: 'send', packet: packetOf(packetType.ack, zxidOf(this.#epoch)) },
+      ...held.map((zxid): LearnerOutput => ({ kind: 'send', packet: packetOf(packetType.ack, zxid) })),
+      { kind: 'serve', epoch: this.#epoch },
+    ]
   }
   /**
    * Whether the configuration is proposed and not committed. NEWLEADER contains the latest configuration, and an established leader may

@@ -22,6 +22,11 @@ export interface Digested {
   ephemeralOwner: bigint
 }
 
+/** Those fields of a znode that was just created. */
+export function createdAt(zxid: bigint, time: number, ephemeralOwner: bigint): Digested {
+  return { czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: time, mtime: time, version: 0, cversion: 0, aversion: 0, ephemeralOwner }
+}
+
 export function isDigested(path: string): boolean {
   return !path.startsWith('/zookeeper/')
 }

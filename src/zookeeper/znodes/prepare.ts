@@ -22,7 +22,7 @@ import {
 } from '../protocol/records.ts'
 import type { SimpleBody, Transaction, TxnBody } from '../protocol/transactions.ts'
 import { builtInSchemes, fixedAcl, isAllowed, type Schemes } from './acl.ts'
-import { contentDigest, digestVersion, DigestSum, isDigested, znodeDigest } from './digest.ts'
+import { contentDigest, createdAt, digestVersion, DigestSum, isDigested, znodeDigest } from './digest.ts'
 import { containerOwner, isTTL, lifetimeOf, ownerOfTTL } from './owner.ts'
 import { isReserved, parentOf, pathFault, reserved, sequenceSuffix } from './paths.ts'
 import { PendingChanges, PendingNode } from './pending.ts'
@@ -245,17 +245,7 @@ export class Preparation {
       changed.pzxid = zxid
     }
     this.#add(zxid, changed)
-    const stat = {
-      czxid: zxid,
-      mzxid: zxid,
-      pzxid: zxid,
-      ctime: time,
-      mtime: time,
-      version: 0,
-      cversion: 0,
-      aversion: 0,
-      ephemeralOwner: owner,
-    }
+    const stat = createdAt(zxid, time, owner)
     this.#add(zxid, new PendingNode(path, acl, stat, { content, digest: 0, childCount: 0 }))
     switch (type) {
       case op.createContainer:

@@ -11,7 +11,7 @@ import { errorCode } from '../protocol/errors.ts'
 import { op } from '../protocol/op-codes.ts'
 import type { SimpleBody, Transaction, TxnHeader } from '../protocol/transactions.ts'
 import { AclCache, openAcl, openAclId } from './acl-cache.ts'
-import { contentDigest, DigestSum, isDigested } from './digest.ts'
+import { contentDigest, createdAt, DigestSum, isDigested } from './digest.ts'
 import { containerOwner, lifetimeOf, ownerOfTTL, type ExtendedTypes, type Lifetime } from './owner.ts'
 import { PathTable } from './path-table.ts'
 import { parentOf, reserved } from './paths.ts'
@@ -247,17 +247,7 @@ export class ZnodeTree {
         this.#countCreation(parent, parentPath, body.parentCVersion, zxid)
       return failed(body.type, errorCode.nodeExists, path)
     }
-    const node = new Znode(this.#memory, path, body.data, this.acls.use(body.acl ?? openAcl), {
-      czxid: zxid,
-      mzxid: zxid,
-      pzxid: zxid,
-      ctime: time,
-      mtime: time,
-      version: 0,
-      cversion: 0,
-      aversion: 0,
-      ephemeralOwner: owner,
-    })
+    const node = new Znode(this.#memory, path, body.data, this.acls.use(body.acl ?? openAcl), createdAt(zxid, time, owner))
     const cversion = body.parentCVersion === -1 ? (parent.cversion + 1) | 0 : body.parentCVersion
     if (cversion > parent.cversion) this.#countCreation(parent, parentPath, cversion, zxid)
     this.#link(node, parent, body.content ?? contentDigest(path, body.data), hash)
