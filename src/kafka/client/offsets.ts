@@ -13,7 +13,7 @@ export const earliest = -2n
 export const partitionName = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
 /** Groups partitions by topic, the structure of most requests. */
-export function byTopic<T extends TopicPartition>(partitions: readonly T[]): Map<string, T[]> {
+export function byTopic<T extends { readonly topic: string }>(partitions: readonly T[]): Map<string, T[]> {
   const topics = new Map<string, T[]>()
   for (const one of partitions) {
     const known = topics.get(one.topic)

@@ -1,4 +1,5 @@
 /** Collects the changes for the brokers and builds the requests in the right order (`ControllerBrokerRequestBatch`). */
+import { byTopic } from '../client/offsets.ts'
 import { uuidZero } from '../../wire/schema.ts'
 import { securityProtocols, type LiveBroker } from '../metadata/membership.ts'
 import { leaderDuringDelete } from '../metadata/partition-state.ts'
@@ -92,7 +93,7 @@ export class RequestBatch {
     head: { controllerId: number; controllerEpoch: number; brokerEpoch: bigint },
   ): RequestTo<typeof LeaderAndIsr> {
     const leaders = new Set<number>()
-    const topicStates = byTopic([...states.keys()]).map(([topicName, partitions]) => ({
+    const topicStates = [...byTopic([...states.keys()])].map(([topicName, partitions]) => ({
       topicName,
       topicId: this.#topicId(topicName),
       partitionStates: partitions.flatMap((partition) => {
@@ -124,7 +125,7 @@ export class RequestBatch {
     return { ...head, topicStates, liveLeaders }
   }
   #metadataParts(): Pick<RequestTo<typeof UpdateMetadata>, 'topicStates' | 'liveBrokers'> {
-    const topicStates = byTopic([...this.#metadata]).map(([topicName, partitions]) => ({
+    const topicStates = [...byTopic([...this.#metadata])].map(([topicName, partitions]) => ({
       topicName,
       topicId: this.#topicId(topicName),
       partitionStates: partitions.flatMap((partition) => {
@@ -158,7 +159,7 @@ export class RequestBatch {
     return { topicStates, liveBrokers }
   }
   #stopStates(stops: Map<PartitionContext, { deletePartition: boolean }>): RequestTo<typeof StopReplica>['topicStates'] {
-    return byTopic([...stops.keys()]).map(([topicName, partitions]) => ({
+    return [...byTopic([...stops.keys()])].map(([topicName, partitions]) => ({
       topicName,
       partitionStates: partitions.map((partition) => ({
         partitionIndex: partition.index,
@@ -179,13 +180,4 @@ function entry<K, IK, IV>(map: Map<K, Map<IK, IV>>, key: K): Map<IK, IV> {
   let inner = map.get(key)
   if (!inner) map.set(key, (inner = new Map()))
   return inner
-}
-function byTopic(partitions: readonly PartitionContext[]): [string, PartitionContext[]][] {
-  const topics = new Map<string, PartitionContext[]>()
-  for (const partition of partitions) {
-    const list = topics.get(partition.topic)
-    if (list) list.push(partition)
-    else topics.set(partition.topic, [partition])
-  }
-  return [...topics]
 }

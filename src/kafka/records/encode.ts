@@ -130,7 +130,7 @@ function writeSized(writer: Writer, bytes: Uint8Array | null): void {
   writer.varint(bytes.length)
   writer.raw(bytes)
 }
-function varintSize(value: number): number {
+export function varintSize(value: number): number {
   const raw = ((value << 1) ^ (value >> 31)) >>> 0
   return raw < 0x80 ? 1 : raw < 0x4000 ? 2 : raw < 0x20_0000 ? 3 : raw < 0x1000_0000 ? 4 : 5
 }

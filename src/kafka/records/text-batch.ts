@@ -1,6 +1,6 @@
 /** Builds a batch of many small texts with little work for each: `encodeBatch` allocates several objects for a record. */
 import { Writer } from '../../wire/writer.ts'
-import { sealBatch, type BatchHead } from './encode.ts'
+import { sealBatch, type BatchHead, varintSize } from './encode.ts'
 import { codecId, compressAside, type CodecName, type CompressionLevels } from './compression.ts'
 
 type Identity = Pick<BatchHead, 'producerId' | 'producerEpoch' | 'baseSequence'>
@@ -126,10 +126,6 @@ export class TextBatch {
     for (; rest > 0x7f; rest = Math.floor(rest / 128)) this.#bytes[this.#size++] = (rest % 128) | 0x80
     this.#bytes[this.#size++] = rest
   }
-}
-function varintSize(value: number): number {
-  const raw = ((value << 1) ^ (value >> 31)) >>> 0
-  return raw < 0x80 ? 1 : raw < 0x4000 ? 2 : raw < 0x20_0000 ? 3 : raw < 0x1000_0000 ? 4 : 5
 }
 function varlongSize(value: number): number {
   let size = 1

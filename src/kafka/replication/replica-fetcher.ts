@@ -2,6 +2,7 @@
  * Copies partitions from one leader with one connection and one Fetch at a time. The partitions' machines decide, and this class carries it
  * out. Partitions that are added while a Fetch waits for records are fetched over a second connection until that Fetch is answered.
  */
+import { byTopic } from '../client/offsets.ts'
 import type { Host, Logger, Timer } from '../../host/host.ts'
 import type { ClientSecurity } from '../../security/client-security.ts'
 import { Seldom } from '../../host/seldom.ts'
@@ -334,9 +335,9 @@ export class ReplicaFetcher {
         isolationLevel: 0,
         sessionId,
         sessionEpoch,
-        topics: byTopic(changed).map(([first, changedPartitions]) => ({
-          topic: first.topic,
-          topicId: first.topicId,
+        topics: [...byTopic(changed)].map(([topic, changedPartitions]) => ({
+          topic,
+          topicId: changedPartitions[0].topicId,
           partitions: changedPartitions.map(({ partition, currentLeaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset }) => ({
             partition,
             currentLeaderEpoch,
@@ -346,9 +347,9 @@ export class ReplicaFetcher {
             partitionMaxBytes,
           })),
         })),
-        forgottenTopicsData: byTopic(forgotten).map(([first, gone]) => ({
-          topic: first.topic,
-          topicId: first.topicId,
+        forgottenTopicsData: [...byTopic(forgotten)].map(([topic, gone]) => ({
+          topic,
+          topicId: gone[0].topicId,
           partitions: gone.map(({ partition }) => partition),
         })),
         rackId: '',
@@ -492,14 +493,4 @@ export class ReplicaFetcher {
       )
     return found.offset
   }
-}
-
-function byTopic(partitions: readonly SessionPartition[]): [SessionPartition, SessionPartition[]][] {
-  const topics = new Map<string, SessionPartition[]>()
-  for (const partition of partitions) {
-    const list = topics.get(partition.topic)
-    if (list) list.push(partition)
-    else topics.set(partition.topic, [partition])
-  }
-  return [...topics.values()].map((list) => [list[0], list])
 }
