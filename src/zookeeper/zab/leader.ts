@@ -5,7 +5,7 @@
  */
 import { hex, lowOf } from '../../wire/int64.ts'
 import { AckSets, type AckSet } from './acknowledgements.ts'
-import { Backlog } from './backlog.ts'
+import { Backlog } from '../protocol/backlog.ts'
 import type { CommittedTransaction } from './committed-log.ts'
 import { LearnerInfo, packetType, type QuorumPacket } from '../protocol/quorum.ts'
 import { epochOf, zxidOf } from '../protocol/zxid.ts'

@@ -8,7 +8,7 @@ import { hex } from '../../wire/int64.ts'
 import { MalformedError } from '../../wire/reader.ts'
 import { LearnerInfo, packetType, type QuorumPacket } from '../protocol/quorum.ts'
 import { counterOf, epochOf, zxidOf } from '../protocol/zxid.ts'
-import { Backlog } from './backlog.ts'
+import { Backlog } from '../protocol/backlog.ts'
 import { parseQuorumConfig, QuorumConfigError, type QuorumConfig } from './quorum-config.ts'
 import { reconfigurationIn } from './reconfiguration.ts'
 

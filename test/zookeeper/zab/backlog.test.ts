@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AckSets } from '../../../src/zookeeper/zab/acknowledgements.ts'
-import { Backlog } from '../../../src/zookeeper/zab/backlog.ts'
+import { Backlog } from '../../../src/zookeeper/protocol/backlog.ts'
 
 test('a backlog behaves like an array whose elements are removed from the front', () => {
   fc.assert(
