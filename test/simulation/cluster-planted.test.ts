@@ -166,7 +166,7 @@ planted('a new leader does not know the producers of the previous one', async ()
         if (!this.leading) this.log.expireProducers(Infinity)
         return become.call(this as never, state as never)
       } as never,
-    find({ seed: 3, scenario: 'records', faultyMs: 20_000, kinds: ['deposed', 'pause'] }, 5),
+    find({ seed: 8, scenario: 'records', faultyMs: 20_000, kinds: ['deposed', 'pause'] }, 5),
   )
   expect(law).toMatch(/a record is there once|in its order/)
 })
