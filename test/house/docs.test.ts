@@ -141,6 +141,17 @@ test('the manual describes every long run', () => {
   expect(files.filter((name) => !page.includes(`\`${name.replace('.soak.test.ts', '')}\``))).toEqual([])
 })
 
+test('the tests that the manual names exist', () => {
+  const files = readdirSync(join(root, 'test/interop'), { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.test.ts'))
+  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+  const manual = pages.map((page) => readFileSync(join(root, 'docs', page), 'utf8')).join('')
+  const commands = [...manual.matchAll(/npm run (?:interop --|soak -- servers)((?: [a-z][a-z0-9-]*)+)`/g)]
+  const [table] = /^\| \| works with \| tests \|\n(?:\|.*\n)+/m.exec(manual)!
+  const names = [...commands.flatMap(([, words]) => words.trim().split(' ')), ...table.match(/(?<=`)[a-z]+-[a-z0-9-]+(?=`)/g)!]
+  expect(names.length).toBeGreaterThan(20)
+  expect(names.filter((name) => !files.some((path) => path.includes(`/${name}.`)))).toEqual([])
+})
+
 test('the map in the manual has every room', () => {
   const page = readFileSync(join(root, 'docs/architecture.md'), 'utf8')
   const missing = doors.filter(({ room }) => !page.includes(room.endsWith('.ts') ? `\`${room}\`` : `](../src/${room}/README.md)`))
