@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import type { Reporter, TestModule } from 'vitest/node'
+import type { Reporter, TestModule, Vitest } from 'vitest/node'
 
 const longestReason = 1_500
 /** If the differing lines are shown separately, the message before them may be cut off. */
@@ -15,10 +15,18 @@ interface Reason {
 
 /**
  * Ends a run with one line that programs can parse: "N passed, N failed, N skipped". Before it there is one line for each failure, "failed:
- * FILE > TEST: REASON", so that the end of a long output names all problems.
+ * FILE > TEST: REASON", so that the end of a long output names all problems. Skipped tests are named before those.
  */
 export default class ClosingLine implements Reporter {
+  #isFiltered = false
+
+  onInit({ config }: Vitest): void {
+    // With `-t`, all other tests count as skipped.
+    this.#isFiltered = config.testNamePattern !== undefined
+  }
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly Reason[]): void {
+    for (const module of this.#isFiltered ? [] : modules)
+      for (const test of module.children.allTests('skipped')) console.log(`skipped: ${module.relativeModuleId} > ${test.fullName}`)
     const count = { passed: 0, failed: 0, skipped: 0 }
     const failure = (name: string, reasons: readonly Reason[]) => console.log(`failed: ${name}: ${reasons.map(reported).join('; ')}`)
     // An error outside of any test fails the run, whatever the results of the tests.

@@ -164,19 +164,21 @@ test('every room has a README of at most one screen', () => {
   expect(missing).toEqual([])
 })
 
-test('no tracked file contains an absolute path or a package registry', () => {
+test('no tracked file contains an absolute path or a package registry', ({ skip }) => {
   let tracked: string[]
   try {
     tracked = execFileSync('git', ['ls-files', '-z'], { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] })
       .split('\0')
       .filter((path) => path !== '')
   } catch {
-    return // A package without its git history.
+    return skip('this copy has no git history')
   }
   // In parts, so that this file does not match.
   const machine = new RegExp(
     [
       ['/wo', 'rk/(main|shared)'],
+      ['\\.\\./sha', 'red\\b'],
+      ['/tmp/', 'w/'],
       ['/ro', 'ot/'],
       ['/tmp/ba', 'sh_'],
       ['"resol', 'ved": "http'],

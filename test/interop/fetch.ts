@@ -21,6 +21,7 @@ interface Program {
 
 const programs = {
   'kcat': { about: 'librdkafka on the command line (Debian)', install: (installer) => installer.debian('kcat', 'kcat') },
+  'unzip': { about: 'reads the files in jars (Debian)', install: (installer) => installer.debian('unzip', 'unzip') },
   'nginx': { about: 'a web server that writes logs (Debian)', install: (installer) => installer.debian('/usr/sbin/nginx', 'nginx-light') },
   'logrotate': { about: 'rotates log files (Debian)', install: (installer) => installer.debian('/usr/sbin/logrotate', 'logrotate') },
   'rsyslog': {

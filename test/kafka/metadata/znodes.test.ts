@@ -1,30 +1,19 @@
-import { existsSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { decodeBroker, encodeBroker } from '../../../src/kafka/metadata/zookeeper/broker-znode.ts'
 import {
-  decodeClusterId,
-  decodeController,
   decodeControllerEpoch,
   decodeLogDirEvent,
   decodePartitions,
   decodeProducerIds,
-  encodeClusterId,
-  encodeController,
-  encodeFeature,
   encodeLogDirEvent,
   encodePartitions,
-  encodeProducerIds,
 } from '../../../src/kafka/metadata/zookeeper/cluster-znodes.ts'
-import {
-  decodeConfigChange,
-  decodeEntityConfig,
-  encodeConfigChange,
-  encodeEntityConfig,
-} from '../../../src/kafka/metadata/zookeeper/config-znodes.ts'
+import { decodeConfigChange } from '../../../src/kafka/metadata/zookeeper/config-znodes.ts'
 import { decodePartitionState, encodePartitionState } from '../../../src/kafka/metadata/zookeeper/partition-state-znode.ts'
 import { decodeTopic, encodeTopic } from '../../../src/kafka/metadata/zookeeper/topic-znode.ts'
 import { desanitize, sanitize } from '../../../src/kafka/metadata/config-store.ts'
 import { sequenceOf } from '../../../src/kafka/metadata/zookeeper/znode-paths.ts'
+import { again } from './znode-round-trip.ts'
 
 // From the tree of an Apache Kafka 3.9.1 cluster of three brokers on Apache ZooKeeper 3.8.4; one node of each kind.
 const recorded = `
@@ -39,43 +28,11 @@ const recorded = `
 /feature {"features":{},"version":2,"status":1}
 /latest_producer_id_block {"version":1,"broker":1,"block_start":"2000","block_end":"2999"}`
 
-/** Encodes again what was decoded from a path. Undefined for znodes without their own data. */
-function again(path: string, text: string): Buffer | undefined {
-  const data = Buffer.from(text)
-  const [, first, second, third, , index] = path.split('/')
-  if (/^\/brokers\/ids\/\d+$/.test(path)) return encodeBroker(decodeBroker(Number(third), data))
-  if (/^\/brokers\/topics\/[^/]+$/.test(path)) return encodeTopic(decodeTopic(third, data))
-  if (path.endsWith('/state')) return encodePartitionState(decodePartitionState(third, Number(index), data, 0))
-  if (path === '/cluster/id') return encodeClusterId(decodeClusterId(data))
-  if (path === '/controller') return encodeController(decodeController(data))
-  if (path === '/controller_epoch') return Buffer.from(String(decodeControllerEpoch(data)))
-  if (path === '/feature') return encodeFeature(2)
-  if (path === '/latest_producer_id_block') return encodeProducerIds(decodeProducerIds(data)!)
-  if (path.startsWith('/config/changes/')) return encodeConfigChange(decodeConfigChange(third, data))
-  if (first === 'config' && third) return encodeEntityConfig(decodeEntityConfig(path, data))
-  expect(['kafka-acl', 'kafka-acl-changes', 'zookeeper', ''].includes(first) || second === undefined).toBe(true)
-  return undefined
-}
-
 test("Apache's znodes are read, and written again with the same bytes", () => {
   for (const line of recorded.trim().split('\n')) {
     const [path, text] = [line.slice(0, line.indexOf(' ')), line.slice(line.indexOf(' ') + 1)]
     expect(again(path, text)?.toString(), path).toBe(text)
   }
-})
-
-const whole = new URL('../../../../shared/fixtures/kafka-znodes.txt', import.meta.url)
-test.skipIf(!existsSync(whole))('the whole recorded tree is read and written again with the same bytes', () => {
-  let checked = 0
-  for (const line of readFileSync(whole, 'utf8').trim().split('\n')) {
-    const [path, , , text] = line.split(' | ')
-    if (!text || text === 'null') continue
-    const written = again(path, text)
-    if (written === undefined) continue
-    expect(written.toString(), path).toBe(text)
-    checked++
-  }
-  expect(checked).toBeGreaterThan(40)
 })
 
 test('registrations of all versions are read', () => {

@@ -1,47 +1,14 @@
-import { existsSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { apiByKey } from '../../../src/kafka/protocol/apis.ts'
 import { ApiVersions } from '../../../src/kafka/protocol/api-versions.ts'
 import { ControlledShutdown } from '../../../src/kafka/protocol/controlled-shutdown.ts'
 import { Heartbeat } from '../../../src/kafka/protocol/heartbeat.ts'
-import {
-  decodeRequest,
-  decodeResponse,
-  encodeRequest,
-  encodeResponse,
-  requestHeaderVersion,
-  responseHeaderVersion,
-} from '../../../src/kafka/protocol/headers.ts'
+import { decodeRequest, encodeRequest, requestHeaderVersion, responseHeaderVersion } from '../../../src/kafka/protocol/headers.ts'
 import { MalformedError } from '../../../src/wire/reader.ts'
-import { allFrames, ownFrames, recordedPairs } from './recorded.ts'
+import { ownFrames, testPairs } from './recorded.ts'
 
 const frame = (pieces: Uint8Array[]) => Buffer.concat(pieces)
-const sized = (content: Buffer) =>
-  Buffer.concat([Buffer.from([content.length >>> 24, content.length >>> 16, content.length >>> 8, content.length]), content])
 
-for (const [title, file] of [
-  ['a selection', ownFrames],
-  ['all recordings', allFrames],
-] as const) {
-  if (!existsSync(file)) console.warn(`SKIPPED: ${title} of frames, because ${file.pathname} does not exist`)
-  describe.runIf(existsSync(file))(
-    `recorded messages of Apache Kafka 3.9 and its clients are decoded, and encoded to the same bytes: ${title}`,
-    () => {
-      const pairs = existsSync(file) ? recordedPairs(file) : []
-      test.each(pairs)('api $key version $version of $client', ({ key, version, request, response }) => {
-        const api = apiByKey(key)!
-        const requested = decodeRequest(api, request)
-        expect(requested.header).toMatchObject({ apiKey: key, apiVersion: version })
-        expect(frame(encodeRequest(api, requested.header, requested.request)).equals(sized(request))).toBe(true)
-        if (response.length === 0) return
-        const answered = decodeResponse(api, version, response)
-        expect(answered.correlationId).toBe(requested.header.correlationId)
-        expect(frame(encodeResponse(api, version, answered.correlationId, answered.response)).equals(sized(response))).toBe(true)
-      })
-      test('recordings exist', () => expect(pairs.length).toBeGreaterThan(40))
-    },
-  )
-}
+describe('recorded messages of Apache Kafka 3.9 and its clients are decoded, and encoded to the same bytes', () => testPairs(ownFrames))
 
 describe('headers', () => {
   test('only ControlledShutdown v0 has no client id', () => {

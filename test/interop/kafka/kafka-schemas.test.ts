@@ -1,12 +1,12 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { describe, expect, test } from 'vitest'
-import { apis, apiByKey } from '../../../src/kafka/protocol/apis.ts'
+/** Ottla's schemas against the message definitions in Apache's `kafka-clients` jar. */
+import { readdirSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { apis } from '../../../src/kafka/protocol/apis.ts'
 import { defaultOf, type AnyField, type Fields } from '../../../src/wire/schema.ts'
-
-/** The message definitions of the release, if this machine has them. They are not part of the project. */
-const folder = new URL('../../../../shared/reference/kafka-messages/3.9/', import.meta.url)
-const present = existsSync(folder)
-if (!present) console.warn(`SKIPPED: schemas are not compared with the release's own, because ${folder.pathname} does not exist`)
+import { innerOf } from '../../kafka/protocol/inner-fields.ts'
+import { succeed } from '../process.ts'
+import { describeWith, where } from '../programs.ts'
 
 interface Definition {
   apiKey?: number
@@ -114,9 +114,6 @@ function declared(fields: Fields, version: number, flexible: boolean): Record<st
 function typeOf({ wire }: AnyField): string {
   return wire.kind === 'array' ? `[]${typeOf(wire.element)}` : wire.kind
 }
-function innerOf({ wire }: AnyField): Fields | undefined {
-  return wire.kind === 'array' ? innerOf(wire.element) : wire.kind === 'struct' ? wire.fields : undefined
-}
 function declaredDefault(field: AnyField): unknown {
   const value = defaultOf(field)
   if (Array.isArray(value)) return '[]'
@@ -124,61 +121,33 @@ function declaredDefault(field: AnyField): unknown {
   return value !== null && typeof value === 'object' ? '{}' : value
 }
 
-describe.runIf(present)('every schema equals that of Kafka 3.9, field by field and version by version', () => {
-  const definitions = present
-    ? readdirSync(folder).map((name) => JSON.parse(readFileSync(new URL(name, folder), 'utf8').replace(/^\s*\/\/.*$/gm, '')) as Definition)
-    : []
-  for (const definition of definitions) {
-    if (definition.type !== 'request' && definition.type !== 'response') continue
-    const api = definition.apiKey === undefined ? undefined : apiByKey(definition.apiKey)
-    if (!api) continue
-    test(definition.name, () => {
-      const flexible = rangeOf(definition.flexibleVersions)
-      const side = definition.type === 'request' ? api.request : api.response
-      expect(side.name).toBe(definition.name)
-      expect(api.versions).toEqual(rangeOf(definition.validVersions))
-      expect(api.flexible).toBe(flexible === none ? Infinity : flexible[0])
-      for (let version = api.versions[0]; version <= api.versions[1]; version++) {
-        const wanted = defined(definition, definition.fields, version)
-        const found = declared(side.fields, version, has(flexible, version))
-        expect(found, `version ${version}`).toEqual(wanted)
-        // Tagged or not, fields are read in the order of their declaration.
-        expect(orderOf(found), `order in version ${version}`).toEqual(orderOf(wanted))
-      }
-    })
-  }
-  test('every API has a schema for both sides', () => {
-    const keys = definitions.filter(({ type }) => type === 'request' || type === 'response').map(({ apiKey }) => apiKey)
-    for (const api of apis)
-      expect(
-        keys.filter((key) => key === api.key),
-        api.name,
-      ).toHaveLength(2)
-  })
+async function definitionOf(name: string): Promise<Definition> {
+  const jars = dirname(where('apache'))
+  const jar = readdirSync(jars).find((file) => file.startsWith('kafka-clients-'))!
+  const { stdout } = await succeed(where('unzip'), ['-p', join(jars, jar), `common/message/${name}.json`])
+  return JSON.parse(stdout.replace(/^\s*\/\/.*$/gm, '')) as Definition
+}
+
+describeWith(['apache', 'unzip'], 'every schema equals that of Kafka 3.9, field by field and version by version', () => {
+  for (const api of apis)
+    for (const type of ['request', 'response'] as const) {
+      const side = api[type]
+      test(side.name, async () => {
+        const definition = await definitionOf(side.name)
+        const flexible = rangeOf(definition.flexibleVersions)
+        expect(definition).toMatchObject({ name: side.name, apiKey: api.key, type })
+        expect(api.versions).toEqual(rangeOf(definition.validVersions))
+        expect(api.flexible).toBe(flexible === none ? Infinity : flexible[0])
+        for (let version = api.versions[0]; version <= api.versions[1]; version++) {
+          const wanted = defined(definition, definition.fields, version)
+          const found = declared(side.fields, version, has(flexible, version))
+          expect(found, `version ${version}`).toEqual(wanted)
+          // Tagged or not, fields are read in the order of their declaration.
+          expect(orderOf(found), `order in version ${version}`).toEqual(orderOf(wanted))
+        }
+      })
+    }
 })
 function orderOf(facts: Record<string, Facts>): unknown[] {
   return Object.entries(facts).map(([name, { fields }]) => (fields ? [name, orderOf(fields)] : name))
 }
-
-/** The APIs that a broker of 3.9 with ZooKeeper returns in ApiVersions, and 75, which tools use if it is there. */
-const keysOfRelease = [...Array.from({ length: 52 }, (_, key) => key), 56, 57, 58, 60, 61, 65, 66, 67, 68, 69, 75]
-test('the table has every API of a broker in ZooKeeper mode, in the order of keys', () => {
-  expect(apis.map(({ key }) => key)).toEqual(keysOfRelease)
-  for (const { key } of apis) expect(apiByKey(key)?.key).toBe(key)
-  expect(apiByKey(52)).toBeUndefined()
-  expect(apiByKey(-1)).toBeUndefined()
-})
-test('every array element has at least one byte, so that a short frame cannot announce many', () => {
-  const check = (fields: Fields, version: number, path: string, flexible: boolean): void => {
-    for (const [name, field] of Object.entries(fields)) {
-      const inner = innerOf(field)
-      if (!inner || version < field.rules.since || version > field.rules.until) continue
-      const plain = Object.values(inner).filter(({ rules }) => version >= rules.since && version <= rules.until)
-      expect(flexible || plain.length > 0, `${path}.${name} v${version}`).toBe(true)
-      check(inner, version, `${path}.${name}`, flexible)
-    }
-  }
-  for (const api of apis)
-    for (let version = api.versions[0]; version <= api.versions[1]; version++)
-      for (const side of [api.request, api.response]) check(side.fields, version, side.name, version >= api.flexible)
-})
