@@ -83,6 +83,28 @@ test('a full slice becomes a segment file, and later deletions in it are kept', 
   await check()
 }, 300_000)
 
+test('a rebuilt segment does not bring back what later slices have deleted or replaced', async () => {
+  const endSlice = async (): Promise<void> => {
+    server.node.index('logs')!.documents.closeSlice()
+    await server.node.indices.saved(true)
+  }
+  await server.call('POST', '/logs/_bulk?refresh=true', lines(0, 5))
+  // The first segment leaves this document out, so the rebuilt one has the others at other places.
+  await server.call('DELETE', '/logs/_doc/0')
+  await endSlice()
+  await server.call('DELETE', '/logs/_doc/1')
+  await server.call('PUT', '/logs/_doc/2', { n: 20 })
+  await endSlice()
+  const [first, second] = files('.segment').toSorted()
+  expect(second).toBeDefined()
+  writeFileSync(first, readFileSync(first).subarray(0, -100))
+  for (const round of ['rebuilds', 'reads what was rebuilt']) {
+    await restart()
+    const { hits } = (await server.call('POST', '/logs/_search', { sort: ['n'] })).body
+    expect([round, hits.hits.map(({ sort }: { sort: number[] }) => sort[0])]).toEqual([round, [3, 4, 20]])
+  }
+})
+
 test('a write is acknowledged before its slice becomes a segment file, and survives without that file', async () => {
   const order: string[] = []
   const slow = {

@@ -9,6 +9,7 @@ import { SegmentBuilder, type NewDocument } from './segment-builder.ts'
 import { viewOf, type Searcher, type SegmentView } from './searcher.ts'
 import { versionAt, type Segment } from './segment.ts'
 import { SliceFiles } from './slice-files.ts'
+import type { LogContent } from './slice-log.ts'
 import { bytesOfText, noSource, type SourceBytes } from '../body/source-bytes.ts'
 import type { IndexStorage } from './storage.ts'
 
@@ -423,6 +424,7 @@ export class Documents {
         this.#put({ id, version, seqNo, routing, source, position, parsed: this.#parser.parseBytes(id, source) }, old)
       }
       if (content.damaged.length > 0) storage.damaged(slice, content.damaged)
+      for (const later of slices.slice(index + 1)) if (storage.hasSegment(later)) this.#dropSuperseded(await storage.readLog(later))
       files.log = storage.log(slice, content.wholeSize)
       end = { slice, size: content.wholeSize }
       files.later(() => storage.removeLooseDeleted(slice))
@@ -433,6 +435,13 @@ export class Documents {
     this.#isDirty = true
     this.refresh()
     await files.settle(end)
+  }
+  /** A rebuilt slice cannot use its file of deletions, because its documents may get other places. Later logs name them by id. */
+  #dropSuperseded({ writes }: LogContent): void {
+    for (const { id, isNewId } of writes) {
+      const ordinal = isNewId ? undefined : this.#builder.ordinalOf(id)
+      if (ordinal !== undefined) this.#remove(id, { held: undefined, ordinal })
+    }
   }
 
   #nextVersion(id: string, old: StoredDocument | undefined, conditions: WriteConditions): Version {

@@ -78,10 +78,13 @@ export class IndexStorage {
     const pieces = segmentBytes(segment, positions, logSize)
     await this.#replace(segmentName(slice), Buffer.concat(pieces))
   }
+  hasSegment(slice: number): boolean {
+    return Boolean(this.#disk.factsSync(join(this.folder, segmentName(slice))))
+  }
   /** Undefined if the segment file is missing or damaged. The log has all documents then. */
   openSegment(slice: number): OpenedSegment | undefined {
     const path = join(this.folder, segmentName(slice))
-    if (!this.#disk.factsSync(path)) return undefined
+    if (!this.hasSegment(slice)) return undefined
     try {
       return openSegment(this.#disk, path, join(this.folder, logName(slice)), this.#cache, (position) => this.damaged(slice, [position]))
     } catch (error) {
