@@ -50,6 +50,20 @@ test('an error names the invalid part of the request', async () => {
   })
 })
 
+test('a bulk request in Smile writes all of its documents', async () => {
+  // {"index":{}} and {"n":1}, each with a header before it and a separator after it.
+  const pair = Buffer.from(':)\n\0\xfa\x84index\xfa\xfb\xfb\xff:)\n\0\xfa\x80n\xc2\xfb\xff', 'latin1')
+  await server.call('POST', '/smile/_bulk?refresh=true', Buffer.concat([pair, pair]), { 'content-type': 'application/smile' })
+  expect((await server.call('GET', '/smile/_search')).body.hits.hits).toMatchObject([{ _source: { n: 1 } }, { _source: { n: 1 } }])
+})
+
+test('filter_path leaves an error whole, but not the response about a missing document', async () => {
+  const { body } = await server.call('GET', '/none/_search?filter_path=hits')
+  expect(body).toMatchObject({ error: { type: 'index_not_found_exception' }, status: 404 })
+  await server.call('PUT', '/filtered')
+  expect((await server.call('GET', '/filtered/_doc/1?filter_path=found')).body).toEqual({ found: false })
+})
+
 test('the setting ignore_malformed of an index applies to fields without one of their own', async () => {
   await server.call('PUT', '/lenient', {
     settings: { 'index.mapping.ignore_malformed': true },

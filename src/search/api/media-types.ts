@@ -31,7 +31,7 @@ export function asJson(body: Buffer, format: Format): Buffer {
     if (format === 'json') return Buffer.from(decodeText(body))
     if (format === 'yaml') return Buffer.from(jsonOfYaml(decodeText(body)))
     if (format === 'cbor') return Buffer.from(writeJson(readCbor(body)))
-    const values = Array.from(readSmile(body), writeJson)
+    const values = Array.from(readSmile(body), (value) => writeJson(value))
     return Buffer.from(values.length === 1 ? values[0] : `${values.join('\n')}\n`)
   } catch (cause) {
     throw new SearchError(400, 'x_content_parse_exception', `the body is not valid ${format}: ${(cause as Error).message}`)

@@ -10,7 +10,7 @@ export interface Answer {
   /** A string is sent as plain text, anything else as JSON. */
   body: unknown
   headers?: Readonly<Record<string, string>>
-  /** The handler has applied `filter_path`. */
+  /** `filter_path` is not applied: the handler has done that, or the body is an error, which Elasticsearch never filters. */
   isFiltered?: boolean
 }
 type Handler = (node: SearchNode, request: ApiRequest, contexts: SearchContexts) => Answer | Promise<Answer>

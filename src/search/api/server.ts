@@ -65,7 +65,7 @@ export class SearchApi {
       return this.#reply(call, request, await this.#handle(found.route, request))
     } catch (error) {
       const refusal = error instanceof SearchError ? error : this.#bug(call, error)
-      return this.#reply(call, request, { status: refusal.status, body: refusal.response() })
+      return this.#reply(call, request, { status: refusal.status, body: refusal.response(), isFiltered: true })
     }
   }
 
