@@ -12,32 +12,35 @@ const linesOf = (name: string) =>
 
 let server: Server
 beforeEach(async () => {
-  server = await startServer()
+  server = await startServer({ name: 'peer', clusterName: 'peer' })
 })
 afterEach(() => server.stop())
 
-/** These values differ between runs, so only their type is compared. */
-const volatile =
-  /^(?:node|took|ingest_took|.*uuid|.*_id|build_.*|name|ip|host|.*address|.*_in_millis|issue.*|_seq_no|_primary_term|_version|number|lucene_version|minimum_.*|.*hash|date|reason|stack_trace|.*percent.*|tagline|max_score|_score|sort|version|created|cluster_name|uid|issued_to|index\.(?:creation_date|uuid|version\.created|provided_name))$/
+/** Each server makes these up: its ids, its ports, its build, and times. Only their type is compared. */
+const madeUp =
+  /(?:\.(?:took|ingest_took|(?:cluster|index)_uuid|build_hash|(?:transport|publish|bound)_address(?:\[0\])?)|\.failed_shards\[\d+\]\.node|^\.build\.(?:hash|date)|^\.license\.(?:uid|issue_date(?:_in_millis)?)|\.index\.(?:uuid|creation_date))$/
 
 /** Returns the differences between two responses. */
-function differences(wanted: any, found: any, path = '', key = ''): string[] {
+function differences(wanted: any, found: any, path = ''): string[] {
   const kindOf = (value: unknown): string => (value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value)
   const kind = kindOf(wanted)
   if (kind !== kindOf(found)) return [`${path}: ${JSON.stringify(wanted)} <> ${JSON.stringify(found)}`]
   if (kind === 'array')
     return wanted.length === found.length
-      ? wanted.flatMap((one: unknown, at: number) => differences(one, found[at], `${path}[${at}]`, key))
+      ? wanted.flatMap((one: unknown, at: number) => differences(one, found[at], `${path}[${at}]`))
       : [`${path}: ${wanted.length} <> ${found.length} items`]
   if (kind === 'object') {
-    if (/(?:^|\.)nodes$/.test(path)) return []
+    // The key of a node is its id.
+    if (path === '.nodes') return differences(Object.values(wanted), Object.values(found), path)
     const keys = new Set([...Object.keys(wanted), ...Object.keys(found)])
     // Servers from version 8 on have no types.
     keys.delete('_type')
-    return [...keys].flatMap((one) => differences(wanted[one], found[one], `${path}.${one}`, one))
+    // An attribute of a node with Elastic's plugins.
+    keys.delete('xpack.installed')
+    return [...keys].flatMap((one) => differences(wanted[one], found[one], `${path}.${one}`))
   }
   const plain = (value: unknown): unknown => (typeof value === 'string' ? value.replace(/[\w-]{22}(?=\])/g, 'UUID') : value)
-  return plain(wanted) === plain(found) || volatile.test(key) ? [] : [`${path}: ${JSON.stringify(wanted)} <> ${JSON.stringify(found)}`]
+  return plain(wanted) === plain(found) || madeUp.test(path) ? [] : [`${path}: ${JSON.stringify(wanted)} <> ${JSON.stringify(found)}`]
 }
 
 test('the recorded requests of Filebeat, Logstash and Kibana get the same responses as from Elasticsearch', async () => {
