@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { run, succeed } from './process.ts'
 
 const here = dirname(fileURLToPath(import.meta.url))
+const cacheFolder = process.env.OTTLA_CACHE || join(homedir(), '.cache', 'ottla')
 
 /** The place of a program, or the reason why it is missing. */
 export type Found = { path: string } | { missing: string }
@@ -207,7 +208,7 @@ export function dispensable(name: ProgramName): string | undefined {
 
 /** Finds or installs every program of the table. */
 export async function fetchAll(): Promise<Record<ProgramName, Found>> {
-  const installer = new Installer(process.env.OTTLA_CACHE || join(homedir(), '.cache', 'ottla'))
+  const installer = new Installer(cacheFolder)
   const names = Object.keys(programs) as ProgramName[]
   const found = await Promise.all(
     names.map(async (name): Promise<[ProgramName, Found]> => {
@@ -224,6 +225,15 @@ export async function fetchAll(): Promise<Record<ProgramName, Found>> {
     }),
   )
   return Object.fromEntries(found) as Record<ProgramName, Found>
+}
+
+/** Elastic's REST tests and their runner (Maven) with java/rest-tests; its class path. Not in the table, because CI does not need them. */
+export function fetchRestTests(): Promise<string> {
+  return new Installer(cacheFolder).java(
+    'rest-tests',
+    ['org.opensearch:rest-api-spec:2.19.0', 'org.opensearch.test:framework:2.19.6', 'org.apache.logging.log4j:log4j-core:2.25.4'],
+    ['java/report', 'java/rest-tests'],
+  )
 }
 
 const installTimeoutMs = 900_000
