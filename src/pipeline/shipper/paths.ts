@@ -1,6 +1,6 @@
 /** Finds files by patterns: `*`, `?`, `[a-z]`, `{a,b}`, and `**` for up to eight levels of folders, as in Filebeat. */
 import type { Disk } from '../../host/host.ts'
-import { alternatives, nameMatcher } from '../tailing/patterns.ts'
+import { alternatives, nameMatcher } from '../../text/glob.ts'
 
 const depthMax = 8
 

@@ -4,7 +4,7 @@
  */
 import { writeJson } from '../../../text/json.ts'
 import { Float, floatOf, isInteger } from '../../../text/numbers.ts'
-import { DateFormat } from './date-format.ts'
+import { DateFormat } from '../../../text/date-pattern/joda.ts'
 import { isFields, type Event, type Value } from './event.ts'
 import { Timestamp } from './timestamp.ts'
 import type { TimeZones } from '../../../text/time-zones.ts'

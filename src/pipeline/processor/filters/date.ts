@@ -1,6 +1,6 @@
 import { isNumeric } from '../../../text/numbers.ts'
 import { civilOf, dayOf, daysIn, msMax, msOfDay, weekdayOf } from '../../../text/calendar.ts'
-import { DateFormat, DateFormatError } from '../event/date-format.ts'
+import { DateFormat, DateFormatError } from '../../../text/date-pattern/joda.ts'
 import type { Event, Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import { Timestamp } from '../event/timestamp.ts'

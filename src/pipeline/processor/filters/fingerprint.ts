@@ -3,7 +3,7 @@ import { isInteger } from '../../../text/numbers.ts'
 import { isFields, type Value } from '../event/event.ts'
 import { textOf } from '../event/template.ts'
 import { wantsEcs, type FilterFactory } from '../filter.ts'
-import { murmur3, murmur3Wide } from '../murmur3.ts'
+import { murmur3, murmur3Wide } from '../../../wire/murmur3.ts'
 
 const digests = { SHA1: 'sha1', SHA256: 'sha256', SHA384: 'sha384', SHA512: 'sha512', MD5: 'md5' } as const
 

@@ -2,8 +2,8 @@
  * Parses and formats dates by patterns with the letters of Joda-Time: `dd/MMM/yyyy:HH:mm:ss Z`. The date filter and `%{+YYYY.MM.dd}` use
  * it. The number of letters matters: `MM` is a number, `MMM` a name. If another number follows directly, it is the number of digits.
  */
-import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../../../text/calendar.ts'
-import type { TimeZones } from '../../../text/time-zones.ts'
+import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../calendar.ts'
+import type { TimeZones } from '../time-zones.ts'
 
 type Part = { readonly letter: string; readonly count: number } | { readonly text: string }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { DateFormat, DateFormatError } from '../../../src/pipeline/processor/event/date-format.ts'
-import { TimeZones } from '../../../src/text/time-zones.ts'
+import { DateFormat, DateFormatError } from '../../src/text/date-pattern/joda.ts'
+import { TimeZones } from '../../src/text/time-zones.ts'
 
 const zones = new TimeZones()
 
