@@ -1,7 +1,8 @@
 /** Issues X.509 certificates (RFC 5280) for TLS: of an authority, and of servers. The keys are on the curve P-256. */
 import { createHash, createPublicKey, sign, X509Certificate, type KeyObject } from 'node:crypto'
-import { isIPv4, isIPv6 } from 'node:net'
+import { isIP } from 'node:net'
 import { isoTime } from '../text/calendar.ts'
+import { addressBytes } from '../text/ip-address.ts'
 
 interface CertificateWish {
   /** The common name. */
@@ -43,17 +44,7 @@ function time(ms: number): Buffer {
 const extension = (id: string, value: Uint8Array, { isCritical = false } = {}): Buffer =>
   sequence(object(id), ...(isCritical ? [yes] : []), octets(value))
 
-function hostName(host: string): Buffer {
-  if (isIPv4(host)) return der(0x87, Buffer.from(host.split('.').map(Number)))
-  if (isIPv6(host)) return der(0x87, bytesOfIPv6(host))
-  return der(0x82, Buffer.from(host))
-}
-function bytesOfIPv6(address: string): Buffer {
-  const groupsOf = (text: string): number[] => (text === '' ? [] : text.split(':').map((group) => Number.parseInt(group, 16)))
-  const [head, tail] = address.replace(/%.*$/, '').split('::').map(groupsOf)
-  const groups = tail === undefined ? head : [...head, ...Array<number>(8 - head.length - tail.length).fill(0), ...tail]
-  return Buffer.from(groups.flatMap((group) => [group >> 8, group & 0xff]))
-}
+const hostName = (host: string): Buffer => (isIP(host) === 0 ? der(0x82, Buffer.from(host)) : der(0x87, addressBytes(host)!))
 
 /** The certificate in PEM. */
 export function issueCertificate({ subject, key, issuer, hosts, serial, from, until }: CertificateWish): string {

@@ -36,6 +36,20 @@ export function daysIn(year: number, month: number): number {
 export function weekdayOf(day: number): number {
   return ((((day + 3) % 7) + 7) % 7) + 1
 }
+/** The Monday of the week that contains the year's first Thursday. */
+export function firstWeekOf(year: number): number {
+  const fourth = dayOf(year, 1, 4)
+  return fourth - weekdayOf(fourth) + 1
+}
+export function weekOf(day: number): { year: number; week: number } {
+  const { year } = civilOf(day - weekdayOf(day) + 4)
+  return { year, week: Math.floor((day - firstWeekOf(year)) / 7) + 1 }
+}
+
+export const monthNames: readonly string[] = 'January February March April May June July August September October November December'.split(
+  ' ',
+)
+export const dayNames: readonly string[] = 'Monday Tuesday Wednesday Thursday Friday Saturday Sunday'.split(' ')
 
 export const msOfDay = 86_400_000
 /** No time is further from 1970. It is the limit of JavaScript's dates. */

@@ -1,14 +1,14 @@
-/** MurmurHash3 with 32 bits and seed 0, as an unsigned number. */
-export function murmur3(bytes: Uint8Array): number {
+/** MurmurHash3 with 32 bits, as a signed number. */
+export function murmur3(bytes: Uint8Array, seed: number): number {
   const mix = (word: number): number => {
     const product = Math.imul(word, 0xcc9e2d51)
     return Math.imul((product << 15) | (product >>> 17), 0x1b873593)
   }
   const whole = bytes.length & ~3
-  let hash = 0
+  let hash = seed
   for (let at = 0; at < whole; at += 4) {
     hash ^= mix(bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24))
-    hash = Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64
+    hash = (Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64) | 0
   }
   let rest = 0
   for (let at = bytes.length - 1; at >= whole; at--) rest = (rest << 8) | bytes[at]
@@ -16,7 +16,7 @@ export function murmur3(bytes: Uint8Array): number {
   hash ^= bytes.length
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
-  return (hash ^ (hash >>> 16)) >>> 0
+  return hash ^ (hash >>> 16)
 }
 
 const wordMask = 2n ** 64n - 1n

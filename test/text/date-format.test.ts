@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { DateFormat, DateFormatError } from '../../src/text/date-pattern/joda.ts'
+import { DateFormat } from '../../src/text/date-pattern/joda.ts'
+import { DateFormatError } from '../../src/text/date-pattern/pattern.ts'
 import { TimeZones } from '../../src/text/time-zones.ts'
 
 const zones = new TimeZones()

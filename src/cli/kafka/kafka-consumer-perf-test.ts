@@ -1,9 +1,10 @@
 /** kafka-consumer-perf-test.sh measures how fast records are read, and prints what Apache's tool prints. */
 import { randomInt } from 'node:crypto'
 import { GroupConsumer } from '../../kafka/client/group-consumer.ts'
+import { DateFormatError } from '../../text/date-pattern/pattern.ts'
 import { OptionError, Options, type OptionSpec } from '../tool/options.ts'
 import { helpOrVersion, refuseCommandLine, runAsProgram, type Tool, type ToolIo } from '../tool/tool.ts'
-import { DateFormat, DateFormatError } from '../../text/date-pattern/joda.ts'
+import { DateFormat } from '../../text/date-pattern/joda.ts'
 import { TimeZones } from '../../text/time-zones.ts'
 import { clientProperties, wordIn } from './client-properties.ts'
 import { clusterClient } from './cluster-client.ts'

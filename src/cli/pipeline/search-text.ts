@@ -1,4 +1,5 @@
 /** Formats the output of `ottla search`: a line for each hit, and a histogram below. */
+import { msPer } from '../../text/durations.ts'
 import { marks, type Found, type Hit } from './search-request.ts'
 
 export interface LineStyle {
@@ -46,8 +47,8 @@ function timeText(ms: number): string {
   return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${String(date.getMilliseconds()).padStart(3, '0')}`
 }
 function durationText(ms: number): string {
-  const [unit, name] = [[86_400_000, 'day'] as const, [3_600_000, 'hour'] as const, [60_000, 'minute'] as const].find(
+  const [unit, name] = [[msPer.d, 'day'] as const, [msPer.h, 'hour'] as const, [msPer.m, 'minute'] as const].find(
     ([size]) => ms % size === 0,
-  ) ?? [1_000, 'second']
+  ) ?? [msPer.s, 'second']
   return ms === unit ? `a ${name}`.replace('a hour', 'an hour') : `${ms / unit} ${name}s`
 }

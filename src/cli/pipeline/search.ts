@@ -1,4 +1,5 @@
 /** `ottla search`: searches log lines on a search server, and prints them with a histogram. */
+import { durationMsIn } from '../../text/durations.ts'
 import { writeJson } from '../../text/json.ts'
 import { ElasticClient } from '../../pipeline/elastic/client.ts'
 import { nodeHttpClient } from '../../host/node-http.ts'
@@ -66,15 +67,14 @@ function print(found: Found, columns: readonly string[] | undefined, io: Paramet
   io.out(histogramText(found, { width: Math.min(process.stdout.columns ?? 80, 120) }))
 }
 
-const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 }
 function spanOf(options: Options, now: number): Span {
   const last = options.value('last')
   const [from, to] = [momentOf(options, 'from'), momentOf(options, 'to')]
   if (last === undefined) return { from, to }
   if (from !== undefined) throw new OptionError('--last and --from both say where to begin. Leave one out')
-  const [, amount, unit] = /^(\d+(?:\.\d+)?)\s*([smhdw])$/.exec(last) ?? []
-  if (amount === undefined) throw new OptionError(`--last ${last}: write a number with s, m, h, d or w, such as 15m or 1h`)
-  return { from: (to ?? now) - Number(amount) * units[unit], to }
+  const lastMs = durationMsIn(last, /^(\d+(?:\.\d+)?)\s*([smhdw])$/)
+  if (lastMs === undefined) throw new OptionError(`--last ${last}: write a number with s, m, h, d or w, such as 15m or 1h`)
+  return { from: (to ?? now) - lastMs, to }
 }
 /** Local time unless a zone is given. */
 function momentOf(options: Options, name: string): number | undefined {

@@ -2,6 +2,7 @@
  * The settings of one plugin. They are read by name and checked. `finish` refuses settings that the plugin has not read, with file and
  * line, so that a misspelt name is never ignored.
  */
+import { msPer } from '../../text/durations.ts'
 import { nearest } from '../../text/near.ts'
 import { javaHashCode } from '../../wire/java-hash.ts'
 import type { Place, PluginNode, Setting } from './language/ast.ts'
@@ -133,13 +134,13 @@ export class Settings {
 }
 
 const durations = [
-  [/^us(?:ecs?)?$/, 0.001],
-  [/^ms(?:ecs?)?$/, 1],
-  [/^s(?:ec(?:ond)?s?)?$/, 1_000],
-  [/^m(?:in(?:ute)?s?)?$/, 60_000],
-  [/^h(?:ours?)?$/, 3_600_000],
-  [/^d(?:ays?)?$/, 86_400_000],
-  [/^w(?:eeks?)?$/, 604_800_000],
+  [/^us(?:ecs?)?$/, msPer.micros],
+  [/^ms(?:ecs?)?$/, msPer.ms],
+  [/^s(?:ec(?:ond)?s?)?$/, msPer.s],
+  [/^m(?:in(?:ute)?s?)?$/, msPer.m],
+  [/^h(?:ours?)?$/, msPer.h],
+  [/^d(?:ays?)?$/, msPer.d],
+  [/^w(?:eeks?)?$/, msPer.w],
 ] as const
 
 /** A duration in ms. `unit` applies to a number without one. */

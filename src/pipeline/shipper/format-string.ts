@@ -1,5 +1,6 @@
 /** Texts with references to fields: `%{[fields.type]}`, `%{[agent.version]:none}`, `%{+yyyy.MM.dd}` (the event's time). */
 import { isoTime } from '../../text/calendar.ts'
+import { DateFormat } from '../../text/date-pattern/joda.ts'
 import { fieldAt, textOf, type ShippedEvent } from './event.ts'
 
 /** Returns undefined if a field without a default is missing. */
@@ -7,32 +8,30 @@ export type FormatString = (event: ShippedEvent) => string | undefined
 
 export function formatString(text: string): FormatString {
   if (!text.includes('%{')) return () => text
-  const parts = text.split(/%\{(\[[^\]]+\](?::[^}]*)?|\+[^}]+)\}/)
+  const parts = text.split(/%\{(\[[^\]]+\](?::[^}]*)?|\+[^}]+)\}/).map((part, index): FormatString => {
+    if (index % 2 === 0) return () => part
+    return part.startsWith('+') ? timeText(part.slice(1)) : fieldText(part)
+  })
   return (event) => {
     let result = ''
-    for (const [index, part] of parts.entries()) {
-      if (index % 2 === 0) result += part
-      else if (part.startsWith('+')) result += dateText(part.slice(1), event.timestamp)
-      else {
-        const [, name, , otherwise] = /^\[([^\]]+)\](:(.*))?$/s.exec(part)!
-        const value = fieldAt(event.fields, name) ?? (name === '@timestamp' ? isoTime(event.timestamp) : otherwise)
-        if (value === undefined || value === null) return undefined
-        result += textOf(value)
-      }
+    for (const part of parts) {
+      const found = part(event)
+      if (found === undefined) return undefined
+      result += found
     }
     return result
   }
 }
-function dateText(pattern: string, ms: number): string {
-  const iso = isoTime(ms)
-  const parts: Readonly<Record<string, string>> = {
-    yyyy: iso.slice(0, 4),
-    YYYY: iso.slice(0, 4),
-    MM: iso.slice(5, 7),
-    dd: iso.slice(8, 10),
-    HH: iso.slice(11, 13),
-    mm: iso.slice(14, 16),
-    ss: iso.slice(17, 19),
+function fieldText(reference: string): FormatString {
+  const [, name, otherwise] = /^\[([^\]]+)\](?::(.*))?$/s.exec(reference)!
+  return (event) => {
+    const value = fieldAt(event.fields, name) ?? (name === '@timestamp' ? isoTime(event.timestamp) : otherwise)
+    return value === undefined || value === null ? undefined : textOf(value)
   }
-  return pattern.replace(/yyyy|YYYY|MM|dd|HH|mm|ss/g, (part) => parts[part])
+}
+/** Everything but the letters of year, month, day and time is literal text. */
+function timeText(pattern: string): FormatString {
+  const runs = pattern.split(/((?:yyyy|YYYY|MM|dd|HH|mm|ss)+)/)
+  const format = new DateFormat(runs.map((run, index) => (index % 2 === 1 || run === '' ? run : `'${run.replaceAll("'", "''")}'`)).join(''))
+  return ({ timestamp }) => format.textOf(timestamp)
 }

@@ -1,6 +1,6 @@
 /** Finds files by patterns: `*`, `?`, `[a-z]`, `{a,b}`, and `**` for up to eight levels of folders, as in Filebeat. */
 import type { Disk } from '../../host/host.ts'
-import { alternatives, nameMatcher } from '../../text/glob.ts'
+import { alternatives, nameGlob } from '../../text/glob.ts'
 
 const depthMax = 8
 
@@ -22,7 +22,7 @@ async function walk(disk: Disk, folder: string, parts: readonly string[], found:
     }
     return
   }
-  const matcher = /[*?[]/.test(part) ? nameMatcher(part) : undefined
+  const matcher = /[*?[]/.test(part) ? nameGlob(part) : undefined
   const names = matcher ? (await namesIn(disk, folder)).filter((name) => matcher.test(name)) : [part]
   for (const name of names) {
     const path = at(name)

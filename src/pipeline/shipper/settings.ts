@@ -3,6 +3,7 @@
  * setting or the environment, and values follow YAML 1.1 (`yes` is true, `010` is 8).
  */
 import { isAlias, isMap, isScalar, isSeq, parseDocument, type Document, type Node } from 'yaml'
+import { msPer, type DurationUnit } from '../../text/durations.ts'
 import { writeJson } from '../../text/json.ts'
 import { integerOf } from '../../text/numbers.ts'
 import { nearest } from '../../text/near.ts'
@@ -183,10 +184,9 @@ export class Section {
     const text = this.text(name)
     if (text === undefined) return otherwiseMs
     if (/^\d+(?:\.\d+)?$/.test(text)) return Number(text) * 1000
-    const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
     const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)]
     if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) return this.fail(name, text, 'a duration such as 10s')
-    return parts.reduce((sum, [, count, unit]) => sum + Number(count) * units[unit], 0)
+    return parts.reduce((sum, [, count, unit]) => sum + Number(count) * msPer[unit as DurationUnit], 0)
   }
   /** A size in bytes, from `10MiB`, `5KB` or `100`. */
   size(name: string, otherwise: number): number {

@@ -1,4 +1,5 @@
 /** Rounds times to calendar units or fixed intervals, in a time zone. */
+import { durationMsIn, msPer } from '../../text/durations.ts'
 import { illegalArgument, SearchError } from '../body/errors.ts'
 import { addLocal, floorLocal, type CalendarUnit } from '../dates/date-math.ts'
 import type { DateFormats } from '../dates/date-format.ts'
@@ -21,13 +22,9 @@ const units: Readonly<Record<string, CalendarUnit>> = {
   'year': 'y',
   '1y': 'y',
 }
-const fixedMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
 export const calendarUnit = (text: string): CalendarUnit | undefined => units[text]
-function fixedInterval(text: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text)
-  return match ? Number(match[1]) * fixedMs[match[2]] : undefined
-}
+const fixedInterval = (text: string): number | undefined => durationMsIn(text, /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/)
 
 export interface Rounding {
   /** The beginning of the interval that contains a moment. */
@@ -41,7 +38,7 @@ export function rounding(formats: DateFormats, given: { calendar?: string; fixed
   const offset = offsetMs(given.offset)
   formats.offsetAt(zone, 0)
   // Where the clocks skip midnight, the day begins with the change.
-  const utc = (localMs: number): number => formats.utc(localMs, zone) ?? localMs - formats.offsetAt(zone, localMs - fixedMs.d)
+  const utc = (localMs: number): number => formats.utc(localMs, zone) ?? localMs - formats.offsetAt(zone, localMs - msPer.d)
   const local = (ms: number): number => ms + formats.offsetAt(zone, ms)
   if (given.calendar !== undefined) {
     const unit = units[given.calendar]
@@ -82,7 +79,7 @@ function fixedRounding(interval: number, shiftAt: (ms: number) => number): Round
   const next = (start: number): number =>
     shiftAt(start) === shiftAt(start + interval)
       ? floor(start + interval)
-      : firstWhere(start, start + interval + fixedMs.d, (at) => floor(at) > start)
+      : firstWhere(start, start + interval + msPer.d, (at) => floor(at) > start)
   return { floor, next }
 }
 /** The first millisecond at which `holds` is true. It is false at `from` and true at `to`. */

@@ -1,9 +1,9 @@
 /** Buckets by value: `terms`, `rare_terms` and `multi_terms`. */
+import { murmur3 } from '../../wire/murmur3.ts'
 import { illegalArgument, parsingError, SearchError } from '../body/errors.ts'
 import { Double, double, type Json } from '../body/json-text.ts'
 import type { QueryContext } from '../query/context.ts'
 import { luceneRegexp } from '../query/lucene-regexp.ts'
-import { murmur3 } from '../indices/shard-number.ts'
 import { exactNumber, isFraction, lowOf } from '../hits/field-values.ts'
 import { addressTerm } from '../mapping/ip-address.ts'
 import { inside, type Aggregation, type Aggregator, type Group, type Run } from './aggregation.ts'

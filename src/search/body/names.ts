@@ -1,23 +1,8 @@
 /** Patterns and lists in the names of indices, fields and response filters. */
+import { Glob } from '../../text/glob.ts'
 
 /** `*` matches any text. All other characters are literal. */
-export function wildcard(pattern: string): { test(name: string): boolean } {
-  const parts = pattern.split('*')
-  return { test: (name) => hasParts(name, parts) }
-}
-/** Whether the name consists of these parts with any text between them. A regular expression would try every way to place them. */
-export function hasParts(name: string, parts: readonly string[]): boolean {
-  if (parts.length === 1) return name === parts[0]
-  const last = parts.length - 1
-  if (!name.startsWith(parts[0]) || !name.endsWith(parts[last])) return false
-  let at = parts[0].length
-  for (let index = 1; index < last; index++) {
-    at = name.indexOf(parts[index], at)
-    if (at === -1) return false
-    at += parts[index].length
-  }
-  return at <= name.length - parts[last].length
-}
+export const wildcard = (pattern: string): Glob => new Glob(pattern.split('*'))
 export const isPattern = (name: string): boolean => name.includes('*')
 
 export function matches(pattern: string, name: string): boolean {

@@ -1,15 +1,9 @@
 /** Parses durations and sizes in requests: `30d`, `100mb`. */
+import { msPer } from '../../text/durations.ts'
 import { illegalArgument } from './errors.ts'
 
-const millisecondsIn: Readonly<Record<string, number>> = {
-  nanos: 1e-6,
-  micros: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-}
+/** Settings have no weeks. */
+const { w: _week, ...millisecondsIn } = msPer
 const bytesIn: Readonly<Record<string, number>> = Object.fromEntries(
   ['b', 'k', 'm', 'g', 't', 'p'].flatMap((unit, power) => [
     [unit, 1024 ** power],

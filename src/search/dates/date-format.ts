@@ -1,5 +1,7 @@
 /** Date formats: the names and patterns that mappings, queries and aggregations use to parse and format dates. */
-import { civilOf, dayOf, daysIn, isoTime, msOfDay, weekdayOf } from '../../text/calendar.ts'
+import { dayOf, daysIn, isoTime, msOfDay } from '../../text/calendar.ts'
+import { javaTime } from '../../text/date-pattern/java-time.ts'
+import { DateFormatError, DatePattern, offsetText, type DateFields } from '../../text/date-pattern/pattern.ts'
 import type { TimeZones } from '../../text/time-zones.ts'
 import { illegalArgument } from '../body/errors.ts'
 
@@ -19,9 +21,6 @@ export interface DateFormat {
   parse(text: string, options?: ReadOptions): Moment | undefined
   format(ms: number, zone?: string, nanos?: number): string
 }
-
-const monthNames = 'January February March April May June July August September October November December'.split(' ')
-const dayNames = 'Monday Tuesday Wednesday Thursday Friday Saturday Sunday'.split(' ')
 
 /** The patterns of the named formats. `strict_` before a name only changes the number of digits that parsing requires. */
 const named: Readonly<Record<string, string>> = {
@@ -50,21 +49,6 @@ const named: Readonly<Record<string, string>> = {
   year: 'yyyy',
   year_month: 'yyyy-MM',
   year_month_day: 'yyyy-MM-dd',
-}
-
-interface Parts {
-  year?: number
-  month?: number
-  date?: number
-  dayOfYear?: number
-  hour?: number
-  /** In the twelve-hour clock. */
-  halfDayHour?: number
-  isAfternoon?: boolean
-  minute?: number
-  second?: number
-  nanos?: number
-  zone?: string
 }
 
 const zoneOffset = (text: string): number | undefined => {
@@ -116,13 +100,13 @@ export class DateFormats {
     return this.#pattern(text, pattern)
   }
 
-  #moment(parts: Parts, { zone = 'UTC', isUp = false }: ReadOptions = {}): Moment | undefined {
+  #moment(parts: DateFields, { zone = 'UTC', isUp = false }: ReadOptions = {}): Moment | undefined {
     const year = parts.year ?? 1970
     const month = parts.month ?? (isUp && parts.dayOfYear === undefined && parts.year !== undefined ? 12 : 1)
     if (month < 1 || month > 12) return undefined
     const date = parts.date ?? (isUp && (parts.year !== undefined || parts.month !== undefined) ? daysIn(year, month) : 1)
     if (date < 1 || date > daysIn(year, month)) return undefined
-    const hour = parts.halfDayHour === undefined ? (parts.hour ?? (isUp ? 23 : 0)) : (parts.halfDayHour % 12) + (parts.isAfternoon ? 12 : 0)
+    const hour = parts.hour1To12 === undefined ? (parts.hour ?? (isUp ? 23 : 0)) : (parts.hour1To12 % 12) + (parts.halfDay === 2 ? 12 : 0)
     const { minute = isUp ? 59 : 0, second = isUp ? 59 : 0 } = parts
     const nanos = parts.nanos ?? (isUp ? 999_999_999 : 0)
     if (hour > 24 || minute > 59 || second > 59 || (hour === 24 && minute + second + nanos > 0)) return undefined
@@ -182,170 +166,29 @@ export class DateFormats {
               .padStart(6, '0')
               .replace(/(000)?$/, '')
           : ''
-        return local + (hasNanos && nanos > 0 ? fraction.padEnd(fraction.length > 3 ? 6 : 3, '0') : '') + offsetText(offset, 'XXX')
+        return local + (hasNanos && nanos > 0 ? fraction.padEnd(fraction.length > 3 ? 6 : 3, '0') : '') + offsetText(offset, ':', 'Z')
       },
     }
   }
 
   #pattern(text: string, pattern: string): DateFormat {
-    const readers: ((parts: Parts, found: string) => void)[] = []
-    const writers: ((local: Local) => string)[] = []
-    let source = ''
-    const number = (length: number, max: number, into: (parts: Parts, value: number) => void): void => {
-      source += length === 1 ? `(\\d{1,${max}})` : `(\\d{${length}})`
-      readers.push((parts, found) => into(parts, Number(found)))
+    let compiled: DatePattern
+    try {
+      compiled = new DatePattern(pattern, javaTime)
+    } catch (error) {
+      throw error instanceof DateFormatError ? illegalArgument(`Invalid format: [${text}]: ${error.message}`) : error
     }
-    for (const [token, quoted] of pattern.matchAll(/'((?:[^']|'')*)'|([A-Za-z])\2*|[^A-Za-z']/g)) {
-      if (quoted !== undefined || !/^[A-Za-z]/.test(token)) {
-        const literal = quoted === undefined ? token : quoted === '' ? "'" : quoted.replaceAll("''", "'")
-        if (quoted === undefined && (token === '[' || token === ']')) source += token === '[' ? '(?:' : ')?'
-        else {
-          source += literal.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
-          writers.push(() => literal)
-        }
-        continue
-      }
-      const size = token.length
-      const padded = (value: number): string => String(value).padStart(size, '0')
-      switch (token[0]) {
-        case 'y':
-        case 'u':
-        case 'Y':
-          source += size === 2 ? '(\\d\\d)' : size === 4 ? '([+-]?\\d{4,9})' : '([+-]?\\d{1,9})'
-          readers.push((parts, found) => (parts.year = size === 2 ? 2000 + Number(found) : Number(found)))
-          writers.push(({ year }) => (size === 2 ? padded(year % 100) : padded(year)))
-          break
-        case 'M':
-        case 'L':
-          if (size > 2) {
-            source += `(${monthNames.map((name) => (size === 3 ? name.slice(0, 3) : name)).join('|')})`
-            readers.push(
-              (parts, found) => (parts.month = monthNames.findIndex((name) => name.toLowerCase().startsWith(found.toLowerCase())) + 1),
-            )
-            writers.push(({ month }) => (size === 3 ? monthNames[month - 1].slice(0, 3) : monthNames[month - 1]))
-          } else {
-            number(size, 2, (parts, value) => (parts.month = value))
-            writers.push(({ month }) => padded(month))
-          }
-          break
-        case 'd':
-          number(size, 2, (parts, value) => (parts.date = value))
-          writers.push(({ date }) => padded(date))
-          break
-        case 'D':
-          number(size, 3, (parts, value) => (parts.dayOfYear = value))
-          writers.push(({ day, year }) => padded(day - dayOf(year, 1, 1) + 1))
-          break
-        case 'H':
-        case 'k':
-          number(size, 2, (parts, value) => (parts.hour = value))
-          writers.push(({ hour }) => padded(hour))
-          break
-        case 'h':
-        case 'K':
-          number(size, 2, (parts, value) => (parts.halfDayHour = value))
-          writers.push(({ hour }) => padded(hour % 12 || 12))
-          break
-        case 'a':
-          source += '(AM|PM|am|pm)'
-          readers.push((parts, found) => (parts.isAfternoon = /^p/i.test(found)))
-          writers.push(({ hour }) => (hour < 12 ? 'AM' : 'PM'))
-          break
-        case 'm':
-          number(size, 2, (parts, value) => (parts.minute = value))
-          writers.push(({ minute }) => padded(minute))
-          break
-        case 's':
-          number(size, 2, (parts, value) => (parts.second = value))
-          writers.push(({ second }) => padded(second))
-          break
-        case 'S':
-        case 'n':
-          source += `(\\d{1,${Math.max(size, 1)}})`
-          readers.push((parts, found) => (parts.nanos = Number(found.padEnd(9, '0'))))
-          writers.push(({ ms, nanos }) => (String(ms).padStart(3, '0') + String(nanos).padStart(6, '0')).slice(0, size))
-          break
-        case 'E':
-        case 'e':
-        case 'c':
-          if (size > 2 || token[0] === 'E') {
-            source += `(?:${dayNames.map((name) => (size === 4 ? name : name.slice(0, 3))).join('|')})`
-            writers.push(({ day }) => (size === 4 ? dayNames[weekdayOf(day) - 1] : dayNames[weekdayOf(day) - 1].slice(0, 3)))
-          } else {
-            source += `\\d{1,2}`
-            writers.push(({ day }) => String(weekdayOf(day)))
-          }
-          break
-        case 'X':
-        case 'x':
-        case 'Z':
-          source += '(Z|[+-]\\d\\d(?::?\\d\\d)?)'
-          readers.push((parts, found) => (parts.zone = found))
-          writers.push(({ offset }) => offsetText(offset, token))
-          break
-        case 'z':
-        case 'V':
-          source += '([A-Za-z][\\w/+:-]*)'
-          readers.push((parts, found) => (parts.zone = found))
-          writers.push(({ zone }) => zone)
-          break
-        default:
-          throw illegalArgument(`Invalid format: [${text}]: Unknown pattern letter: ${token[0]}`)
-      }
-    }
-    const expression = new RegExp(`^${source}$`, 'i')
     return {
       text,
       parse: (value, options) => {
-        const match = expression.exec(value)
-        if (!match) return undefined
-        const parts: Parts = {}
-        for (const [index, read] of readers.entries()) if (match[index + 1] !== undefined) read(parts, match[index + 1])
-        return this.#moment(parts, options)
+        const fields = compiled.fieldsIn(value)
+        return fields && this.#moment(fields, options)
       },
-      format: (ms, zone = 'UTC', nanos = 0) => {
-        const offset = this.offsetAt(zone, ms)
-        const local = localOf(ms + offset, nanos, offset, zone)
-        return writers.map((write) => write(local)).join('')
-      },
+      format: (ms, zone = 'UTC', nanos = 0) => compiled.textOf(ms, zone, this.offsetAt(zone, ms), nanos),
     }
   }
 }
 
-interface Local {
-  day: number
-  year: number
-  month: number
-  date: number
-  hour: number
-  minute: number
-  second: number
-  ms: number
-  nanos: number
-  offset: number
-  zone: string
-}
-function localOf(localMs: number, nanos: number, offset: number, zone: string): Local {
-  const day = Math.floor(localMs / msOfDay)
-  const inDay = localMs - day * msOfDay
-  return {
-    day,
-    ...civilOf(day),
-    hour: Math.floor(inDay / 3_600_000),
-    minute: Math.floor(inDay / 60_000) % 60,
-    second: Math.floor(inDay / 1000) % 60,
-    ms: inDay % 1000,
-    nanos,
-    offset,
-    zone,
-  }
-}
-function offsetText(offset: number, token: string): string {
-  if (offset === 0 && token[0] === 'X') return 'Z'
-  const minutes = Math.abs(Math.round(offset / 60_000))
-  const text = [Math.floor(minutes / 60), minutes % 60].map((value) => String(value).padStart(2, '0'))
-  return (offset < 0 ? '-' : '+') + text.join(token === 'XXX' || token === 'xxx' || token === 'ZZZZZ' ? ':' : '')
-}
 function epoch(text: string, factor: number): DateFormat {
   return {
     text,

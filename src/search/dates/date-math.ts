@@ -1,10 +1,10 @@
 /** Date math: `now-1d/d`, `2026-01-01||+1M`. */
 import { civilOf, dayOf, daysIn, msOfDay, weekdayOf } from '../../text/calendar.ts'
+import { msPer } from '../../text/durations.ts'
 import { illegalArgument, SearchError } from '../body/errors.ts'
 import type { DateFormat, DateFormats, Moment } from './date-format.ts'
 
 export type CalendarUnit = 'y' | 'q' | 'M' | 'w' | 'd' | 'h' | 'm' | 's'
-const unitMs = { w: 7 * msOfDay, d: msOfDay, h: 3_600_000, m: 60_000, s: 1000 }
 
 const failure = (text: string, format: DateFormat, why?: string): SearchError => {
   const cause = `failed to parse date field [${text}] with format [${format.text}]`
@@ -15,7 +15,7 @@ const failure = (text: string, format: DateFormat, why?: string): SearchError =>
 
 /** The beginning of the calendar unit that contains a local time. */
 export function floorLocal(localMs: number, unit: CalendarUnit): number {
-  if (unit === 'h' || unit === 'm' || unit === 's') return Math.floor(localMs / unitMs[unit]) * unitMs[unit]
+  if (unit === 'h' || unit === 'm' || unit === 's') return Math.floor(localMs / msPer[unit]) * msPer[unit]
   const day = Math.floor(localMs / msOfDay)
   if (unit === 'd') return day * msOfDay
   if (unit === 'w') return (day - weekdayOf(day) + 1) * msOfDay
@@ -26,7 +26,7 @@ export function floorLocal(localMs: number, unit: CalendarUnit): number {
 }
 /** Adds `count` units. The end of a month stays within the resulting month. */
 export function addLocal(localMs: number, unit: CalendarUnit, count: number): number {
-  if (unit !== 'y' && unit !== 'q' && unit !== 'M') return localMs + count * unitMs[unit]
+  if (unit !== 'y' && unit !== 'q' && unit !== 'M') return localMs + count * msPer[unit]
   const day = Math.floor(localMs / msOfDay)
   const { year, month, date } = civilOf(day)
   const months = year * 12 + month - 1 + count * { y: 12, q: 3, M: 1 }[unit]

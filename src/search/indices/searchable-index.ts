@@ -1,5 +1,6 @@
 /** An index: its settings, mapping, aliases and documents. */
 import type { Watchdog } from '../../host/host.ts'
+import { durationMsIn } from '../../text/durations.ts'
 import { Analyzers, type AnalysisSettings } from '../analysis/analyzers.ts'
 import type { StandardTokenizer } from '../analysis/standard-tokenizer.ts'
 import { SearchError } from '../body/errors.ts'
@@ -135,9 +136,7 @@ export class Index {
   /** Writes become visible to searches after at most one refresh interval. */
   refreshForSearch(): void {
     const interval = this.setting('refresh_interval') ?? `${refreshMsDefault}ms`
-    const match = /^(\d+)(ms|s|m|h)?$/.exec(interval)
-    if (!match || !this.documents.isDirty) return
-    const ms = Number(match[1]) * { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[(match[2] ?? 'ms') as 'ms']
-    if (this.tools.now() - this.documents.refreshedMs >= ms) this.documents.refresh()
+    const ms = durationMsIn(interval, /^(\d+)(ms|s|m|h)?$/)
+    if (ms !== undefined && this.documents.isDirty && this.tools.now() - this.documents.refreshedMs >= ms) this.documents.refresh()
   }
 }

@@ -1,5 +1,6 @@
 /** IP addresses as terms of 32 hexadecimal digits, whose order is that of the addresses. */
-import { isIPv4, isIPv6 } from 'node:net'
+import { isIPv4 } from 'node:net'
+import { addressBytes, addressGroups } from '../../text/ip-address.ts'
 
 const v4Prefix = '00000000000000000000ffff'
 
@@ -26,25 +27,11 @@ function v4Term(text: string): string | undefined {
 }
 
 export function addressTerm(text: string): string | undefined {
-  const v4 = v4Term(text)
-  if (v4 !== undefined) return v4
-  if (!isIPv6(text) || text.includes('%')) return undefined
-  let plain = text
-  const end = /(\d+\.\d+\.\d+\.\d+)$/.exec(text)
-  if (end) {
-    const hex = addressTerm(end[1])!.slice(24)
-    plain = `${text.slice(0, end.index)}${hex.slice(0, 4)}:${hex.slice(4)}`
-  }
-  const [head, tail] = plain.split('::').map((side) => (side === '' ? [] : side.split(':')))
-  const missing = tail === undefined ? 0 : 8 - head.length - tail.length
-  return [...head, ...Array<string>(missing).fill('0'), ...(tail ?? [])]
-    .map((group) => group.padStart(4, '0'))
-    .join('')
-    .toLowerCase()
+  return v4Term(text) ?? (text.includes('%') ? undefined : addressBytes(text)?.toString('hex'))
 }
 export function addressText(term: string): string {
   if (term.startsWith(v4Prefix)) return [24, 26, 28, 30].map((at) => parseInt(term.slice(at, at + 2), 16)).join('.')
-  const groups = Array.from({ length: 8 }, (_, index) => parseInt(term.slice(index * 4, index * 4 + 4), 16).toString(16))
+  const groups = addressGroups(Buffer.from(term, 'hex'))
   // The longest run of zeros, at least two, becomes `::`.
   let from = -1
   let length = 1

@@ -1,8 +1,8 @@
 /** Converts KQL to the query that Kibana sends to `_search`. */
+import { Glob } from '../../text/glob.ts'
 import { isDate } from './field-queries.ts'
 import { type KqlNode, type Literal, readKql } from './kql-grammar.ts'
 import type { QueryDsl } from './query-dsl.ts'
-import { hasParts } from '../body/names.ts'
 import { ClauseCount } from '../body/clause-count.ts'
 
 export { KqlSyntaxError } from './kql-grammar.ts'
@@ -92,7 +92,8 @@ class Writer {
     const unknown = [{ name, type: '' }]
     if (field.kind === 'value') return [this.#byName.get(name) ?? unknown[0]]
     const parts = [prefix + field.parts[0], ...field.parts.slice(1)]
-    const matching = this.#fields.filter((known) => hasParts(known.name, parts))
+    const glob = new Glob(parts)
+    const matching = this.#fields.filter((known) => glob.test(known.name))
     this.#clauses.add(matching.length)
     return matching.length > 0 ? matching : unknown
   }

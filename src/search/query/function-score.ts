@@ -1,4 +1,5 @@
 /** `function_score`: changes scores by fields, distance, random numbers and weights. */
+import { durationMsIn } from '../../text/durations.ts'
 import { parsingError, SearchError } from '../body/errors.ts'
 import { fullBits, hasBit, membersOf, newBits, setBit } from '../engine/bits.ts'
 import type { SegmentView } from '../engine/searcher.ts'
@@ -59,25 +60,15 @@ const shapes: Readonly<Record<string, (decay: number, scale: number) => (distanc
     return (value) => Math.max(0, (end - value) / end)
   },
 }
-const unitMs: Readonly<Record<string, number>> = {
-  nanos: 1e-6,
-  micros: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-}
 export function durationMs(value: unknown): number {
-  const match = /^\s*(-?[\d.]+)\s*(nanos|micros|ms|s|m|h|d|w)?\s*$/.exec(String(value))
-  if (!match)
+  const ms = durationMsIn(String(value), /^\s*(-?[\d.]+)\s*(nanos|micros|ms|s|m|h|d|w)?\s*$/)
+  if (ms === undefined)
     throw new SearchError(
       400,
       'parse_exception',
       `failed to parse setting with value [${String(value)}] as a time value: unit is missing or unrecognized`,
     )
-  return Number(match[1]) * unitMs[match[2] ?? 'ms']
+  return ms
 }
 
 /** The distance of a document's value from `origin`, for numbers, dates and places. */

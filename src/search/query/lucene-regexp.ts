@@ -2,6 +2,7 @@
  * Lucene's regular expressions, matched by derivatives: after each character, the rest of the text must match the derivative of the
  * expression. The time is linear in the length of the text, and the number of derivatives is limited.
  */
+import { Glob, oneOf } from '../../text/glob.ts'
 import { illegalArgument } from '../body/errors.ts'
 import { Expressions, type Expression, type Ranges } from './expressions.ts'
 
@@ -201,47 +202,16 @@ export function luceneRegexp(
 
 /** `*` matches any text, `?` one character, and `\` escapes the next character. */
 export function wildcardPattern(text: string, isInsensitive = false): TermPattern {
-  let prefix = ''
-  let isPrefix = !isInsensitive
-  const items: { kind: 'any' | 'one' | 'is'; text: string }[] = []
-  for (let at = 0; at < text.length; at++) {
-    let character = text[at]
-    if (character === '*' || character === '?') {
-      isPrefix = false
-      if (character === '*' && items.at(-1)?.kind === 'any') continue
-      items.push({ kind: character === '*' ? 'any' : 'one', text: '' })
-      continue
-    }
-    if (character === '\\' && at + 1 < text.length) character = text[++at]
-    if (isInsensitive) character = character.toLowerCase()
-    if (isPrefix) prefix += character
-    items.push({ kind: 'is', text: character })
+  const pieces: (string | RegExp)[][] = [['']]
+  for (const [sign, escaped] of text.matchAll(/\\(.)|./gsu)) {
+    const piece = pieces.at(-1)!
+    const character = escaped ?? sign
+    if (sign === '*') pieces.push([''])
+    else if (sign === '?') piece.push(oneOf(), '')
+    else piece[piece.length - 1] += isInsensitive ? character.toLowerCase() : character
   }
-  return {
-    prefix,
-    test: (given) => {
-      const term = isInsensitive ? given.toLowerCase() : given
-      let at = 0
-      let item = 0
-      let starItem = -1
-      let starAt = 0
-      while (at < term.length) {
-        const current = items[item]
-        if (current && (current.kind === 'one' || (current.kind === 'is' && current.text === term[at]))) {
-          at += current.kind === 'one' && term.codePointAt(at)! > 0xffff ? 2 : 1
-          item++
-        } else if (current?.kind === 'any') {
-          starItem = item++
-          starAt = at
-        } else if (starItem !== -1) {
-          item = starItem + 1
-          at = ++starAt
-        } else return false
-      }
-      while (items[item]?.kind === 'any') item++
-      return item === items.length
-    },
-  }
+  const glob = new Glob(pieces)
+  return { prefix: isInsensitive ? '' : String(pieces[0][0]), test: (term) => glob.test(isInsensitive ? term.toLowerCase() : term) }
 }
 
 /** The edit distance of two words, in which swapping two neighbours is one edit. `max + 1` if it is larger than `max`. */

@@ -1,6 +1,6 @@
 /** Access control: the permissions of ACL lists, and the schemes that identify a connection. */
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { isIPv4, isIPv6 } from 'node:net'
+import { addressBytes } from '../../text/ip-address.ts'
 import { openAcl } from '../protocol/open-acl.ts'
 import type { Acl, Id } from '../protocol/records.ts'
 
@@ -107,32 +107,16 @@ export function maskedAcl(acl: readonly Acl[]): Acl[] {
 }
 
 // network := address [ '/' bits ]
-function parseNetwork(text: string): { bytes: number[]; bits: number } | undefined {
+function parseNetwork(text: string): { bytes: Buffer; bits: number } | undefined {
   const [address, suffix, ...rest] = text.split('/')
-  const bytes = bytesOf(address)
+  const bytes = addressBytes(address)
   if (!bytes || rest.length > 0) return undefined
   const bits = suffix === undefined ? bytes.length * 8 : /^\d+$/.test(suffix) ? Number(suffix) : -1
   return bits < 0 || bits > bytes.length * 8 ? undefined : { bytes, bits }
 }
-function bytesOf(address: string): number[] | undefined {
-  if (isIPv4(address)) return address.split('.').map(Number)
-  const plain = address.split('%')[0]
-  if (!isIPv6(plain)) return undefined
-  const [head, tail] = plain.split('::')
-  const groups = (part: string | undefined): number[] =>
-    (part ? part.split(':') : []).flatMap((group) => {
-      if (group.includes('.')) return group.split('.').map(Number)
-      const value = Number.parseInt(group, 16)
-      return [value >> 8, value & 0xff]
-    })
-  const first = groups(head)
-  if (tail === undefined) return first
-  const last = groups(tail)
-  return [...first, ...Array.from({ length: 16 - first.length - last.length }, () => 0), ...last]
-}
 function isInNetwork(known: string, wanted: string): boolean {
   const network = parseNetwork(wanted)
-  const address = bytesOf(known)
+  const address = addressBytes(known)
   if (!network || !address || address.length !== network.bytes.length) return false
   for (let at = 0, bits = network.bits; bits > 0; at++, bits -= 8) {
     const mask = bits >= 8 ? 0xff : (0xff << (8 - bits)) & 0xff

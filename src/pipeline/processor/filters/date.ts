@@ -1,6 +1,7 @@
+import { DateFormatError } from '../../../text/date-pattern/pattern.ts'
 import { isNumeric } from '../../../text/numbers.ts'
-import { civilOf, dayOf, daysIn, msMax, msOfDay, weekdayOf } from '../../../text/calendar.ts'
-import { DateFormat, DateFormatError } from '../../../text/date-pattern/joda.ts'
+import { civilOf, dayOf, daysIn, firstWeekOf, msMax, msOfDay } from '../../../text/calendar.ts'
+import { DateFormat } from '../../../text/date-pattern/joda.ts'
 import type { Event, Value } from '../event/event.ts'
 import { Template, textOf } from '../event/template.ts'
 import { Timestamp } from '../event/timestamp.ts'
@@ -118,12 +119,10 @@ function isoDay(text: string): number | undefined {
   const begin = dayOf(Number(year), 1, 1)
   if (dayOfYear !== undefined)
     return civilOf(begin + Number(dayOfYear) - 1).year === Number(year) ? begin + Number(dayOfYear) - 1 : undefined
-  if (week !== undefined) {
-    const fourth = dayOf(Number(year), 1, 4)
+  if (week !== undefined)
     return Number(week) < 1 || Number(week) > 53 || Number(weekday) < 1 || Number(weekday) > 7
       ? undefined
-      : fourth - weekdayOf(fourth) + 1 + (Number(week) - 1) * 7 + Number(weekday) - 1
-  }
+      : firstWeekOf(Number(year)) + (Number(week) - 1) * 7 + Number(weekday) - 1
   if (Number(month) < 1 || Number(month) > 12 || Number(date) < 1 || Number(date) > daysIn(Number(year), Number(month))) return undefined
   return dayOf(Number(year), Number(month), Number(date))
 }

@@ -27,7 +27,7 @@ export const fingerprint: FilterFactory = (settings, context) => {
   const sum = (value: Value): Value => {
     if (method === 'MURMUR3' || method === 'MURMUR3_128') {
       const bytes = isInteger(value) ? integerBytes(value, method === 'MURMUR3_128') : Buffer.from(asRuby(value))
-      return method === 'MURMUR3' ? murmur3(bytes) : murmur3Wide(bytes, 2).toString(encoding)
+      return method === 'MURMUR3' ? murmur3(bytes, 0) >>> 0 : murmur3Wide(bytes, 2).toString(encoding)
     }
     if (method === 'IPV4_NETWORK') return networkOf(textOf(value), prefixLength)
     const digest = digests[method as keyof typeof digests]

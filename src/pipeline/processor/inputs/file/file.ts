@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { basename, isAbsolute, join } from 'node:path'
+import { msPer } from '../../../../text/durations.ts'
 import { factsOfAll } from '../../../tailing/folders.ts'
 import type { FollowedFile } from '../../../tailing/followed-file.ts'
 import { Follower } from '../../../tailing/follower.ts'
@@ -15,7 +16,6 @@ import { putMissing } from '../fields.ts'
 import { FilePositions } from './positions.ts'
 import { WatchedFile, type Reading } from './watched-file.ts'
 
-const dayMs = 86_400_000
 /** Chunks that are read from one file before the next file is read. */
 const turnChunks = 32
 const saveEveryMs = 1_000
@@ -40,7 +40,7 @@ export const file: InputFactory = (settings, io, make) => {
   const ignoreOlderMs = settings.duration('ignore_older', 's')
   const closeOlderMs = settings.duration('close_older', 's', 3_600_000)
   const saveMs = settings.duration('sincedb_write_interval', 's', saveEveryMs)
-  const keepMs = settings.duration('sincedb_clean_after', 'd', 14 * dayMs)
+  const keepMs = settings.duration('sincedb_clean_after', 'd', 14 * msPer.d)
   const completed = settings.choice('file_completed_action', ['delete', 'log', 'log_and_delete'], 'delete')
   const completedLog = settings.text('file_completed_log_path')
   const openMax = settings.number('max_open_files', 4_095)
