@@ -3,7 +3,7 @@
  * several pieces, which `cborg` refuses.
  */
 
-export interface CborReading {
+interface CborReading {
   /** Keeps a float apart from an integer. */
   readonly float: (value: number) => unknown
   readonly text: (bytes: Buffer) => string

@@ -1,6 +1,6 @@
 /**
- * Compiles date patterns such as `dd/MMM/yyyy:HH:mm:ss Z`. Joda-Time and `java.time` share the syntax and most letters, but accept different
- * texts. So a dialect chooses an element for each run of letters, and its user decides which time the fields mean.
+ * Compiles date patterns such as `dd/MMM/yyyy:HH:mm:ss Z`. Joda-Time and `java.time` share the syntax and most letters, but accept
+ * different texts. So a dialect chooses an element for each run of letters, and its user decides which time the fields mean.
  */
 import { civilOf, dayOf, msOfDay, weekdayOf, weekOf } from '../calendar.ts'
 
@@ -48,7 +48,7 @@ export interface Element {
   readonly write: (time: LocalTime) => string
 }
 /** `run`: equal letters, or one other character outside of quotes. `next`: the run behind it. Undefined makes the run a literal text. */
-export type Dialect = (run: string, next: string) => Element | undefined
+type Dialect = (run: string, next: string) => Element | undefined
 
 export class DatePattern {
   readonly #elements: readonly Element[]
