@@ -5,7 +5,7 @@
  *     new Kafka({ brokers: [ottla.bootstrapServers] })
  *     await ottla.stop()
  *
- * `OttlaCluster.start({ brokers: 3, coordinators: 3 })` starts several of each, all in this process.
+ * `OttlaCluster.start({ brokers: 3, zookeepers: 3 })` starts several of each, all in this process.
  */
 import { dirname, join } from 'node:path'
 import type { Host, Logger } from './host/host.ts'
@@ -161,7 +161,9 @@ export class Ottla {
 export interface OttlaClusterOptions extends Pick<OttlaOptions, 'dataDir' | 'broker' | 'logger' | 'onFailure'> {
   /** Default 3. Their ids begin with 0. */
   brokers?: number
-  /** Default 3. Their ids begin with 1. */
+  /** The number of ZooKeeper servers. Default 3. Their ids begin with 1. */
+  zookeepers?: number
+  /** @deprecated The older name of `zookeepers`. */
   coordinators?: number
 }
 
@@ -176,7 +178,7 @@ export class OttlaCluster {
   readonly brokers: ReadonlyMap<number, Broker>
   readonly #brokers: Map<number, Broker>
   readonly #starters: ReadonlyMap<number, () => Promise<Broker>>
-  readonly #coordinators: readonly ZooKeeperServer[]
+  readonly #zookeepers: readonly ZooKeeperServer[]
   readonly #cleanUp: () => Promise<void>
   #stopped: Promise<void> | undefined
 
@@ -185,7 +187,7 @@ export class OttlaCluster {
     dataDir: string
     brokers: Map<number, Broker>
     starters: ReadonlyMap<number, () => Promise<Broker>>
-    coordinators: readonly ZooKeeperServer[]
+    zookeepers: readonly ZooKeeperServer[]
     cleanUp: () => Promise<void>
   }) {
     this.bootstrapServers = bootstrapServers(facts.record)
@@ -193,7 +195,7 @@ export class OttlaCluster {
     this.dataDir = facts.dataDir
     this.brokers = this.#brokers = facts.brokers
     this.#starters = facts.starters
-    this.#coordinators = facts.coordinators
+    this.#zookeepers = facts.zookeepers
     this.#cleanUp = facts.cleanUp
   }
 
@@ -203,20 +205,21 @@ export class OttlaCluster {
    */
   static async start({
     brokers: brokerCount = 3,
-    coordinators: coordinatorCount = 3,
+    coordinators = 3,
+    zookeepers: zookeeperCount = coordinators,
     ...options
   }: OttlaClusterOptions = {}): Promise<OttlaCluster> {
     const host = nodeHost({ logger: options.logger ?? silentLogger })
     const temporary = options.dataDir === undefined
     const dataDir = options.dataDir ?? (await temporaryDirectory('ottla-'))
     const chosen = new Set<number>()
-    while (chosen.size < brokerCount + 3 * coordinatorCount) chosen.add(await freePort(loopback, chosen))
+    while (chosen.size < brokerCount + 3 * zookeeperCount) chosen.add(await freePort(loopback, chosen))
     const ports = [...chosen]
-    const member = coordinatorCount > 1
+    const member = zookeeperCount > 1
     const record: ClusterRecord = {
       host: loopback,
       brokers: Array.from({ length: brokerCount }, (_, id) => ({ id, port: ports.pop()! })),
-      coordinators: Array.from({ length: coordinatorCount }, (_, index) => ({
+      coordinators: Array.from({ length: zookeeperCount }, (_, index) => ({
         id: index + 1,
         port: ports.pop()!,
         quorum: member ? ports.pop()! : 0,
@@ -241,9 +244,9 @@ export class OttlaCluster {
           await host.disk.makeDirectory(dirname(path))
           await host.disk.replaceFile(path, content)
         }
-      const coordinators = await Promise.all(
+      const zookeepers = await Promise.all(
         plans
-          .filter(({ kind }) => kind === 'coordinator')
+          .filter(({ kind }) => kind === 'zookeeper')
           .map(async ({ configText, name }) => {
             const server = await ZooKeeperServer.start(host, parseZooCfg(configText, name).config, { onFailure })
             started.push(server)
@@ -265,7 +268,7 @@ export class OttlaCluster {
           brokers.set(id, broker)
         }),
       )
-      return new OttlaCluster({ record, dataDir, brokers, starters, coordinators, cleanUp })
+      return new OttlaCluster({ record, dataDir, brokers, starters, zookeepers, cleanUp })
     } catch (error) {
       for (const server of started) await server.stop().catch(() => {})
       await cleanUp()
@@ -300,7 +303,7 @@ export class OttlaCluster {
     try {
       for (const id of [...this.brokers.keys()].sort((a, b) => b - a)) await this.stopBroker(id)
     } finally {
-      await Promise.all(this.#coordinators.map((server) => server.stop()))
+      await Promise.all(this.#zookeepers.map((server) => server.stop()))
       await this.#cleanUp()
     }
   }

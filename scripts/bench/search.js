@@ -85,7 +85,7 @@ function startServer(maker, port, transportPort) {
   const folder = join(processes.folder, maker)
   mkdirSync(join(folder, 'config'), { recursive: true })
   if (maker === 'ottla') {
-    const up = ['up', '--brokers', 0, '--coordinators', 0, '--search-port', port, '--data-dir', folder]
+    const up = ['up', '--brokers', 0, '--zookeepers', 0, '--search-port', port, '--data-dir', folder]
     return processes.start(process.execPath, [join(here, '../../dist/cli/ottla.js'), ...up.map(String)])
   }
   // Its own launcher also gives the heap one size from the start and touches all of it. By default that is half of the machine's memory.

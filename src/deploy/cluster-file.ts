@@ -16,7 +16,7 @@ export interface ClusterHost {
   readonly zookeeper: boolean | undefined
   /** Settings of its own for `server.properties` and `zoo.cfg`. */
   readonly broker: Settings
-  readonly coordinator: Settings
+  readonly zooCfg: Settings
 }
 export interface Cluster {
   readonly hosts: readonly ClusterHost[]
@@ -102,7 +102,7 @@ function hostOf(host: Readonly<Record<string, unknown>>, place: string): Cluster
     serverId: numberOf(host.myid, `${at}: myid`, 1, 255),
     zookeeper: host.zookeeper as boolean | undefined,
     broker: settingsOf(host['server.properties'], `${at}: server.properties`),
-    coordinator: {},
+    zooCfg: {},
   }
 }
 

@@ -15,7 +15,7 @@ import { askWord } from '../zookeeper/client/four-letter-word.ts'
 
 export interface ClusterState {
   /** By `host:port`: `leader`, `follower`, `observer` or `standalone`. Null if the server does not serve. */
-  readonly coordinators: Readonly<Record<string, string | null>>
+  readonly zookeepers: Readonly<Record<string, string | null>>
   /** Registered brokers. The number of the registration changes with each start. */
   readonly brokers: Readonly<Record<number, string>>
   readonly controller: number | undefined
@@ -38,7 +38,7 @@ export async function clusterState(connect: string): Promise<ClusterState> {
       return [address, /^Mode: (.*)$/m.exec(answer)?.[1] ?? null] as const
     }),
   )
-  const empty = { coordinators: Object.fromEntries(modes), brokers: {}, controller: undefined, partitionCount: 0, lagging: [], single: {} }
+  const empty = { zookeepers: Object.fromEntries(modes), brokers: {}, controller: undefined, partitionCount: 0, lagging: [], single: {} }
   if (modes.every(([, mode]) => mode === null)) return empty
   try {
     return { ...empty, ...(await withZooKeeper(connect, brokersAndPartitions)) }
@@ -61,7 +61,7 @@ export async function withZooKeeper<Result>(connect: string, use: (zookeeper: Zo
   }
 }
 
-async function brokersAndPartitions(zookeeper: ZooKeeperClient): Promise<Omit<ClusterState, 'coordinators'>> {
+async function brokersAndPartitions(zookeeper: ZooKeeperClient): Promise<Omit<ClusterState, 'zookeepers'>> {
   const ids = (await zookeeper.getChildren(paths.brokers)).children.map(Number)
   const brokers = await Promise.all(ids.map(async (id) => [id, String((await zookeeper.exists(paths.broker(id)))?.czxid ?? '')] as const))
   const controller = (await zookeeper.exists(paths.controller))

@@ -166,12 +166,12 @@ export class Deployment {
       ...this.members.map((member) => this.#stateOf(member, release, state)),
     ]
   }
-  #stateOf(member: Member, release: string, { coordinators, brokers, controller }: ClusterState): HostState {
+  #stateOf(member: Member, release: string, { zookeepers, brokers, controller }: ClusterState): HostState {
     const examined = this.#hosts.get(member.host.name)!
     const { host, facts, originals } = examined
-    const mode = coordinators[zookeeperAddress(this.cluster, host)]
+    const mode = zookeepers[zookeeperAddress(this.cluster, host)]
     // Without ZooKeeper nothing is known about the brokers.
-    const isKnown = Object.values(coordinators).some((each) => each !== null)
+    const isKnown = Object.values(zookeepers).some((each) => each !== null)
     const services = this.#servicesOf(member, release)
     return {
       name: host.name,
@@ -196,11 +196,11 @@ export class Deployment {
   }
   /** A line for each host: its servers, their roles and their version. */
   async report(failures: ReadonlyMap<string, string>): Promise<string[]> {
-    const { coordinators, brokers, controller } = await this.clusterState()
+    const { zookeepers, brokers, controller } = await this.clusterState()
     const rows = this.members.map((member): string[] => {
       const { name } = member.host
       const facts = this.#hosts.get(name)?.facts
-      const mode = coordinators[zookeeperAddress(this.cluster, member.host)]
+      const mode = zookeepers[zookeeperAddress(this.cluster, member.host)]
       const failure = failures.get(name)
       return [
         name,
@@ -413,11 +413,11 @@ export class Deployment {
     }
   }
   /** The first thing that a service lacks. */
-  #missing(service: ServiceName, { coordinators, brokers, lagging }: ClusterState, { hosts, before }: Expected): Missing | undefined {
+  #missing(service: ServiceName, { zookeepers, brokers, lagging }: ClusterState, { hosts, before }: Expected): Missing | undefined {
     const members = this.members.filter(({ host }) => hosts.includes(host.name))
     if (service === 'zookeeper') {
       const away = members.find(
-        (member) => member.serverId !== undefined && coordinators[zookeeperAddress(this.cluster, member.host)] === null,
+        (member) => member.serverId !== undefined && zookeepers[zookeeperAddress(this.cluster, member.host)] === null,
       )
       return away && { text: `${away.host.name}: ZooKeeper does not serve yet`, host: away.host.name }
     }

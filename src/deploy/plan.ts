@@ -75,14 +75,14 @@ export function planRemoval(hosts: readonly HostState[]): Step[] {
 }
 /** Why the cluster would lose what only ZooKeeper knows: topics, settings, ACLs. */
 export function ensembleFault(hosts: readonly HostState[]): string | undefined {
-  const [coordinators, brokers] = [statesOf(hosts, 'zookeeper'), statesOf(hosts, 'kafka')]
-  if (coordinators.every(({ state }) => !state.hasData && !state.serves) && brokers.some(({ state }) => state.hasData))
+  const [zookeepers, brokers] = [statesOf(hosts, 'zookeeper'), statesOf(hosts, 'kafka')]
+  if (zookeepers.every(({ state }) => !state.hasData && !state.serves) && brokers.some(({ state }) => state.hasData))
     return "The brokers have data, and no host has that of ZooKeeper, which knows their topics. Bring back the host that ran it. To start anew, empty the folders of the brokers' data"
   const going = hosts.filter(({ unwanted }) => unwanted.includes('zookeeper')).length
   const staying = hosts.filter(({ present, unwanted }) => present.includes('zookeeper') && !unwanted.includes('zookeeper')).length
   const size = going + staying
   // A write is on a majority of the servers.
-  if (going > 0 && coordinators.some(({ state }) => state.original !== undefined))
+  if (going > 0 && zookeepers.some(({ state }) => state.original !== undefined))
     return 'The members of the ensemble are in the zoo.cfg of Apache, which stays as it is. Remove the server there by hand, or `ottla deploy restore` first'
   if (going === 0 || Math.floor(size / 2) + 1 + staying > size) return undefined
   return `${going} of ${size} ZooKeeper servers would go, and the others may lack data. Let fewer go at a time, or write \`zookeeper: yes\` to other hosts and deploy that first`

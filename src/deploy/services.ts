@@ -64,7 +64,7 @@ function parsed({ text, options }: Original): Settings {
 export const withOriginals = (host: ClusterHost, { kafka, zookeeper }: Originals): ClusterHost => ({
   ...host,
   ...(kafka && { broker: { ...parsed(kafka), ...host.broker } }),
-  ...(zookeeper && { coordinator: parsed(zookeeper) }),
+  ...(zookeeper && { zooCfg: parsed(zookeeper) }),
 })
 
 /** A host with its numbers. `serverId` is undefined without a ZooKeeper server. */
@@ -91,8 +91,8 @@ export const optionsFileOf = (cluster: Cluster, service: ServiceName): string =>
 export const serviceFileOf = (manager: ServiceManager, service: ServiceName): string =>
   manager === 'systemd' ? `/etc/systemd/system/ottla-${service}.service` : `/etc/init.d/ottla-${service}`
 /** Where the servers keep their data. */
-export function dataFoldersOf(cluster: Cluster, { broker, coordinator }: ClusterHost): Readonly<Record<ServiceName, readonly string[]>> {
-  const { dataDir = `${cluster.folders.data}/zookeeper`, dataLogDir } = { ...cluster.zookeeper, ...coordinator }
+export function dataFoldersOf(cluster: Cluster, { broker, zooCfg }: ClusterHost): Readonly<Record<ServiceName, readonly string[]>> {
+  const { dataDir = `${cluster.folders.data}/zookeeper`, dataLogDir } = { ...cluster.zookeeper, ...zooCfg }
   const { 'log.dir': logDir = `${cluster.folders.data}/kafka`, 'log.dirs': logDirs = logDir } = { ...cluster.broker, ...broker }
   return {
     zookeeper: dataLogDir === undefined ? [dataDir] : [dataDir, dataLogDir],
@@ -102,8 +102,8 @@ export function dataFoldersOf(cluster: Cluster, { broker, coordinator }: Cluster
 
 const quorumPorts = { quorum: 2888, election: 3888 }
 /** Where a host's ZooKeeper server listens for clients. */
-export const zookeeperAddress = (cluster: Cluster, { name, coordinator }: ClusterHost): string =>
-  `${name}:${coordinator.clientPort ?? cluster.zookeeper.clientPort ?? '2181'}`
+export const zookeeperAddress = (cluster: Cluster, { name, zooCfg }: ClusterHost): string =>
+  `${name}:${zooCfg.clientPort ?? cluster.zookeeper.clientPort ?? '2181'}`
 
 /** The ports of each service, for checks. */
 export function portsOf(cluster: Cluster, member: Member, ensembleSize: number): Readonly<Record<ServiceName, readonly number[]>> {
@@ -118,7 +118,7 @@ export function portsOf(cluster: Cluster, member: Member, ensembleSize: number):
 }
 
 function quorumPortsOf({ host, serverId }: Member): number[] {
-  const own = /:(\d+):(\d+)/.exec(host.coordinator[`server.${serverId}`] ?? '')
+  const own = /:(\d+):(\d+)/.exec(host.zooCfg[`server.${serverId}`] ?? '')
   return own ? [Number(own[1]), Number(own[2])] : Object.values(quorumPorts)
 }
 

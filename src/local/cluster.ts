@@ -1,4 +1,4 @@
-/** `ottla up --brokers N --coordinators N` runs a cluster on this machine until a signal. Every server is a supervised process. */
+/** `ottla up --brokers N --zookeepers N` runs a cluster on this machine until a signal. Every server is a supervised process. */
 import { mkdirSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { silentLogger } from '../host/logger.ts'
@@ -73,29 +73,29 @@ export async function startCluster(
   await host.disk.lock(join(dataDir, '.ottla.lock'))
   const before = readRecord(dataDir)
   const protection = protectionOf(options, dataDir)
-  const coordinatorsListen = protection ? '127.0.0.1' : options.host
+  const zookeepersListen = protection ? '127.0.0.1' : options.host
   const layout = {
     dataDir,
     listen: options.host,
-    coordinatorsListen,
+    zookeepersListen,
     protocol: protection && ('SASL_SSL' as const),
     zookeeperLogins: protection?.zookeeperLogins,
     advertise: advertised(options),
     overrides: [...(protection?.broker ?? []), ...options.overrides],
   }
   if (before) await orphansEnded(plansOf(before, layout), say)
-  const record = await portsOf(options, coordinatorsListen, shape, before)
+  const record = await portsOf(options, zookeepersListen, shape, before)
   const plans = plansOf(record, layout)
-  await checkPorts(plans, options.host, coordinatorsListen)
+  await checkPorts(plans, options.host, zookeepersListen)
   writeFiles(plans)
   writeRecord(dataDir, record)
 
   const supervisor = new Supervisor(
-    plans.map(({ name, script, configFile, kind }) => ({
+    plans.map(({ name, script, configFile, logFile, kind }) => ({
       name,
       script: packagePath(`dist/cli/${script}`),
       args: [configFile],
-      logFile: join(dataDir, 'logs', `${name}.log`),
+      logFile,
       ...(kind === 'broker' && {
         env: {
           ...allocatorSettings(process.env),
@@ -139,7 +139,7 @@ export async function startCluster(
   )
   try {
     await supervisor.start()
-    await quorum(host, record, coordinatorsListen)
+    await quorum(host, record, zookeepersListen)
     search = await startSearch(options)
     if (search && options.logs.length > 0)
       logs = await (
@@ -154,7 +154,7 @@ export async function startCluster(
       })
     console = await startUpConsole(options, protection, {
       kafka: bootstrapServers(record) || undefined,
-      zookeeper: zookeeperConnect(record, coordinatorsListen),
+      zookeeper: zookeeperConnect(record, zookeepersListen),
       search: search?.url,
       logstash: logs?.logstash,
       deadLetters: logs?.deadLetters,
@@ -167,7 +167,7 @@ export async function startCluster(
   const hasLogin = protection !== undefined
   const exposure = await exposureOf(options, [
     { part: 'Kafka', address: shape.brokers > 0 ? options.host : undefined, hasLogin },
-    { part: 'ZooKeeper', address: coordinatorsListen, hasLogin },
+    { part: 'ZooKeeper', address: zookeepersListen, hasLogin },
     { part: 'Search', address: search?.address, hasLogin: false },
     { part: 'Console', address: console?.address, hasLogin },
   ])
@@ -176,7 +176,7 @@ export async function startCluster(
     search: search?.url,
     console: console?.url,
     logs: logs?.summary,
-    listen: coordinatorsListen,
+    listen: zookeepersListen,
     protection,
     exposure,
     dataDir,
@@ -196,8 +196,8 @@ function advertised({ advertise }: UpOptions): { host: string; port: number } | 
 /** Consecutive ports from the given one. With 0, the ports of the last start if they are free, otherwise any free ones. */
 async function portsOf(
   options: UpOptions,
-  coordinatorsListen: string,
-  { brokers, coordinators }: Shape,
+  zookeepersListen: string,
+  { brokers, zookeepers }: Shape,
   before: ClusterRecord | undefined,
 ): Promise<ClusterRecord> {
   const chosen = new Set<number>()
@@ -216,13 +216,13 @@ async function portsOf(
   const record: ClusterRecord = { host: options.host === '' ? 'localhost' : options.host, brokers: [], coordinators: [] }
   const { zookeeperPort } = options
   const among = (distance: number): number => (zookeeperPort === 0 ? 0 : zookeeperPort + distance)
-  for (let index = 0; index < coordinators; index++) {
+  for (let index = 0; index < zookeepers; index++) {
     const last = before?.coordinators[index]
     record.coordinators.push({
       id: index + 1,
-      port: await choose(coordinatorsListen, zookeeperPort, index, last?.port),
-      quorum: coordinators === 1 ? 0 : await choose('127.0.0.1', among(quorumDistance), index, last?.quorum),
-      election: coordinators === 1 ? 0 : await choose('127.0.0.1', among(electionDistance), index, last?.election),
+      port: await choose(zookeepersListen, zookeeperPort, index, last?.port),
+      quorum: zookeepers === 1 ? 0 : await choose('127.0.0.1', among(quorumDistance), index, last?.quorum),
+      election: zookeepers === 1 ? 0 : await choose('127.0.0.1', among(electionDistance), index, last?.election),
     })
   }
   for (let index = 0; index < brokers; index++)
@@ -230,10 +230,10 @@ async function portsOf(
   return record
 }
 
-async function checkPorts(plans: readonly ServerPlan[], brokersListen: string, coordinatorsListen: string): Promise<void> {
+async function checkPorts(plans: readonly ServerPlan[], brokersListen: string, zookeepersListen: string): Promise<void> {
   for (const { name, kind, ports } of plans)
     for (const [index, port] of ports.entries()) {
-      const address = index > 0 ? '127.0.0.1' : kind === 'broker' ? brokersListen : coordinatorsListen
+      const address = index > 0 ? '127.0.0.1' : kind === 'broker' ? brokersListen : zookeepersListen
       if (await isFree(address, port)) continue
       throw new UsageError(
         `${name} cannot listen on ${address === '' ? 'port ' : `${address}:`}${port}: ${portHolderText(port)} listens there already. Stop that one, or choose other ports with ${kind === 'broker' ? '--kafka-port' : '--zookeeper-port'} (0: any free ones)`,
@@ -269,7 +269,7 @@ async function orphansEnded(plans: readonly ServerPlan[], say: (line: string) =>
   }
 }
 
-/** Waits until every coordinator leads or follows. */
+/** Waits until every ZooKeeper server leads or follows. */
 async function quorum(host: Host, { coordinators }: ClusterRecord, listen: string): Promise<void> {
   const deadline = performance.now() + quorumMsMax
   for (const { id, port } of coordinators)
@@ -277,7 +277,7 @@ async function quorum(host: Host, { coordinators }: ClusterRecord, listen: strin
       const answer = await askWord(host, listen === '' ? '127.0.0.1' : listen, port, 'srvr').catch((error: Error) => error.message)
       if (/^Mode: /m.test(answer)) break
       if (performance.now() > deadline)
-        throw new Error(`coordinator-${id} at port ${port} has not joined the ensemble after ${quorumMsMax / 1000} s: ${answer.trim()}`)
+        throw new Error(`zookeeper-${id} at port ${port} has not joined the ensemble after ${quorumMsMax / 1000} s: ${answer.trim()}`)
       await new Promise((done) => setTimeout(done, 20))
     }
 }

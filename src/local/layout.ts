@@ -6,12 +6,12 @@ interface BrokerPlace {
   id: number
   port: number
 }
-interface CoordinatorPlace {
+interface ZooKeeperPlace {
   /** `myid`, from 1. */
   id: number
   /** The port for clients. 0 in the record of a process that chose a free port itself. */
   port: number
-  /** The ports between members. Both are 0 for a single coordinator. */
+  /** The ports between members. Both are 0 for a single ZooKeeper server. */
   quorum: number
   election: number
 }
@@ -20,15 +20,17 @@ export interface ClusterRecord {
   /** The host name for clients on this machine. */
   host: string
   brokers: BrokerPlace[]
-  coordinators: CoordinatorPlace[]
+  /** The ZooKeeper servers. */
+  coordinators: ZooKeeperPlace[]
 }
 
-/** A process to supervise. Its log file has the same name. */
+/** A process to supervise. */
 export interface ServerPlan {
-  kind: 'broker' | 'coordinator'
+  kind: 'broker' | 'zookeeper'
   name: string
   /** Path below `cli/`. */
   script: string
+  logFile: string
   configFile: string
   configText: string
   /** Further files that the server needs, with their content. */
@@ -41,24 +43,24 @@ interface LayoutOptions {
   dataDir: string
   /** The address to listen on. Empty for every interface. */
   listen: string
-  /** The address of the coordinators. Default: `listen`. */
-  coordinatorsListen?: string
+  /** The address of the ZooKeeper servers. Default: `listen`. */
+  zookeepersListen?: string
   /** The security protocol of the brokers. Default: PLAINTEXT. */
   protocol?: 'PLAINTEXT' | 'SASL_SSL' | undefined
-  /** A JAAS file, for coordinators that require logins of their clients and of each other. */
+  /** A JAAS file, for ZooKeeper servers that require logins of their clients and of each other. */
   zookeeperLogins?: string | undefined
   /** `--advertise`: the host that clients connect to when a proxy or container maps ports, and the port of the first broker there. */
   advertise?: { host: string; port: number }
   overrides: readonly { key: string; value: string }[]
 }
 
-/** The distances from a client port to the ports between coordinators. The usual ports are 2181, 2888 and 3888. */
+/** The distances from a client port to the ports between ZooKeeper servers. The usual ports are 2181, 2888 and 3888. */
 export const quorumDistance = 2888 - 2181
 export const electionDistance = 3888 - 2181
 
-/** The first broker and a single coordinator use the same folders as a single process, so that it can grow into a cluster. */
+/** The first broker and a single ZooKeeper server use the same folders as a single process, so that it can grow into a cluster. */
 export const brokerFolder = (dataDir: string, id: number): string => join(dataDir, id === 0 ? 'kafka' : `kafka-${id}`)
-export const coordinatorFolder = (dataDir: string, id: number, count: number): string =>
+export const zookeeperFolder = (dataDir: string, id: number, count: number): string =>
   join(dataDir, count === 1 ? 'zookeeper' : `zookeeper-${id}`)
 
 export const bootstrapServers = ({ host, brokers }: ClusterRecord): string => brokers.map(({ port }) => hostPort(host, port)).join(',')
@@ -67,7 +69,7 @@ export const zookeeperConnect = ({ coordinators }: ClusterRecord, listen: string
 
 export function plansOf(record: ClusterRecord, options: LayoutOptions): ServerPlan[] {
   return [
-    ...record.coordinators.map((one) => coordinatorPlan(one, record, options)),
+    ...record.coordinators.map((one) => zookeeperPlan(one, record, options)),
     ...record.brokers.map((one) => brokerPlan(one, record, options)),
   ]
 }
@@ -90,21 +92,23 @@ const text = (entries: Readonly<Record<string, string | number>>): string =>
     .map(([key, value]) => `${key}=${String(value).replaceAll('\\', '\\\\')}`)
     .join('\n')}\n`
 
-function coordinatorPlan(
-  { id, port, quorum, election }: CoordinatorPlace,
+function zookeeperPlan(
+  { id, port, quorum, election }: ZooKeeperPlace,
   { coordinators }: ClusterRecord,
-  { dataDir, listen: brokersListen, coordinatorsListen: listen = brokersListen, zookeeperLogins }: LayoutOptions,
+  { dataDir, listen: brokersListen, zookeepersListen: listen = brokersListen, zookeeperLogins }: LayoutOptions,
 ): ServerPlan {
-  const folder = coordinatorFolder(dataDir, id, coordinators.length)
+  const folder = zookeeperFolder(dataDir, id, coordinators.length)
   const alone = coordinators.length === 1
   // All members are on this machine, even if clients are not.
   const members = alone
     ? {}
     : Object.fromEntries(coordinators.map((one) => [`server.${one.id}`, `127.0.0.1:${one.quorum}:${one.election}`]))
   return {
-    kind: 'coordinator',
-    name: `coordinator-${id}`,
+    kind: 'zookeeper',
+    name: `zookeeper-${id}`,
     script: 'zookeeper/zookeeper-server-start.js',
+    // Both files keep their names of 0.1.0: shippers follow the log, and a start finds leftover processes by their configuration.
+    logFile: join(dataDir, 'logs', `coordinator-${id}.log`),
     configFile: join(dataDir, 'config', `coordinator-${id}.cfg`),
     configText: text({
       'dataDir': folder,
@@ -127,7 +131,7 @@ function coordinatorPlan(
 function brokerPlan(
   { id, port }: BrokerPlace,
   record: ClusterRecord,
-  { dataDir, listen, coordinatorsListen = listen, protocol = 'PLAINTEXT', advertise, overrides }: LayoutOptions,
+  { dataDir, listen, zookeepersListen = listen, protocol = 'PLAINTEXT', advertise, overrides }: LayoutOptions,
 ): ServerPlan {
   const copies = Math.min(3, record.brokers.length)
   const advertised = advertise
@@ -137,13 +141,14 @@ function brokerPlan(
     kind: 'broker',
     name: `broker-${id}`,
     script: 'kafka/kafka-server-start.js',
+    logFile: join(dataDir, 'logs', `broker-${id}.log`),
     configFile: join(dataDir, 'config', `broker-${id}.properties`),
     configText: text({
       'broker.id': id,
       'listeners': `${protocol}://${hostPort(listen, port)}`,
       'advertised.listeners': `${protocol}://${advertised}`,
       'log.dirs': brokerFolder(dataDir, id),
-      'zookeeper.connect': zookeeperConnect(record, coordinatorsListen),
+      'zookeeper.connect': zookeeperConnect(record, zookeepersListen),
       // Fewer than three brokers cannot have Apache's defaults.
       'offsets.topic.replication.factor': copies,
       'transaction.state.log.replication.factor': copies,

@@ -13,7 +13,7 @@ export interface UpOptions {
   verbose: boolean
   /** The numbers of servers as separate processes. Undefined without the option. */
   brokers: number | undefined
-  coordinators: number | undefined
+  zookeepers: number | undefined
   /** The port of the search server. Undefined without one. */
   searchPort: number | undefined
   /** `http.cors.*` of the search server. */

@@ -21,7 +21,7 @@ export function readRecord(dataDir: string): ClusterRecord | undefined {
     return checked(JSON.parse(text))
   } catch (cause) {
     throw new UsageError(
-      `${fileOf(dataDir)} is damaged (${(cause as Error).message}). It says which ports were used last; remove it to choose them anew, and start with the --brokers and --coordinators of this folder`,
+      `${fileOf(dataDir)} is damaged (${(cause as Error).message}). It says which ports were used last; remove it to choose them anew, and start with the --brokers and --zookeepers of this folder`,
       { cause },
     )
   }
@@ -33,7 +33,7 @@ function checked(value: unknown): ClusterRecord {
     throw new Error('host, brokers and coordinators are expected')
   for (const { id, port } of brokers) if (!Number.isInteger(id) || !isPort(port)) throw new Error('a broker has an id and a port')
   for (const { id, port, quorum, election } of coordinators)
-    if (!Number.isInteger(id) || ![port, quorum, election].every(isPort)) throw new Error('a coordinator has an id and three ports')
+    if (!Number.isInteger(id) || ![port, quorum, election].every(isPort)) throw new Error('a ZooKeeper server has an id and three ports')
   return { host, brokers, coordinators }
 }
 

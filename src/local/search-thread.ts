@@ -134,13 +134,13 @@ export async function startSearch(options: UpOptions, onGivenUp = (): void => {}
   }
 }
 
-/** `ottla up --brokers 0 --coordinators 0 --search-port N` starts only the search server. */
+/** `ottla up --brokers 0 --zookeepers 0 --search-port N` starts only the search server. */
 export async function startSearchAlone(options: UpOptions, { say }: Surroundings): Promise<StartedSearch> {
   if (options.secure) throw new UsageError('--secure protects brokers, and the search server has no logins yet. Leave it out')
   if (options.logs.length > 0)
-    throw new UsageError('--logs needs a broker, which the lines go through. Leave out --brokers 0 --coordinators 0')
+    throw new UsageError('--logs needs a broker, which the lines go through. Leave out --brokers 0 --zookeepers 0')
   const search = await startSearch(options, () => process.exit(1))
-  if (!search) throw new UsageError('--brokers 0 --coordinators 0 starts nothing. Add --search-port N for a search server alone')
+  if (!search) throw new UsageError('--brokers 0 --zookeepers 0 starts nothing. Add --search-port N for a search server alone')
   const exposure = await exposureOf(options, [{ part: 'Search', address: search.address, hasLogin: false }])
   releaseFreeMemoryRegularly()
   untilStopped(search, { say })

@@ -24,7 +24,7 @@ export interface StartedSingle extends Started {
 }
 export interface StartedCluster extends Started {
   record: ClusterRecord
-  /** The address of the coordinators. Empty for every interface. */
+  /** The address of the ZooKeeper servers. Empty for every interface. */
   listen: string
   exposure: Exposure
   processId(name: string): number | undefined

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { explain } from '../../src/cli/tool/failure.ts'
 import { fileDescriptorLimit, tooFewFileDescriptors } from '../../src/program/file-descriptors.ts'
-import { helpText } from '../../src/cli/help.ts'
+import { completionScript } from '../../src/cli/completion.ts'
+import { commands, helpText } from '../../src/cli/help.ts'
 import { propertiesOfFlags } from '../../src/cli/zookeeper/jvm-flags.ts'
 import { checkTokenUrls, kafkaEnvironmentNotice, loginFileIn } from '../../src/program/kafka-environment.ts'
 import { parseKafkaServerOptions } from '../../src/cli/kafka/kafka-server-options.ts'
@@ -34,7 +35,7 @@ test('without options ottla up has the usual ports and ./data', () => {
     overrides: [],
     verbose: false,
     brokers: undefined,
-    coordinators: undefined,
+    zookeepers: undefined,
     logs: [],
     consolePort: undefined,
     console: true,
@@ -88,6 +89,22 @@ test.each([
 })
 test('help names every option', () => {
   for (const name of Object.keys(upOptions)) expect(helpText()).toContain(name)
+})
+test('--coordinators, the name of 0.1.0, still means --zookeepers, and is not offered', () => {
+  for (const args of [['--coordinators', '3'], ['--coordinators=3'], ['--zookeepers', '3']]) expect(parseUpOptions(args).zookeepers).toBe(3)
+  for (const text of [helpText(), completionScript()]) {
+    expect(text).toContain('--zookeepers')
+    expect(text).not.toContain('--coordinators')
+  }
+})
+test('help names the programs of the log pipeline', () => {
+  for (const name of ['filebeat', 'logstash']) expect(helpText()).toContain(name)
+})
+test.each(commands.map(({ name }) => name).filter((name) => name !== 'help'))('ottla %s --help prints only its own help', (name) => {
+  const text = execFileSync(join(import.meta.dirname, '../../bin/ottla'), [...name.split(' '), '--help'], { encoding: 'utf8' })
+  expect(text.match(/^Usage: .*/gm)).toEqual([expect.stringMatching(`^Usage: ottla ${name}\\b`)])
+  expect(text.includes('--kafka-port')).toBe(name === 'up')
+  if (name === 'up' || name === 'status') expect(text.includes('--json')).toBe(name === 'status')
 })
 test('the ready message contains commands to copy', () => {
   const text = readyMessage({

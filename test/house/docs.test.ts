@@ -117,6 +117,19 @@ test('the manual lists every plugin of the log pipeline', () => {
   expect(listed('codecs')).toEqual(Object.keys(codecs).sort())
 })
 
+test.each([
+  ['Ottla', 'OttlaOptions'],
+  ['OttlaCluster', 'OttlaClusterOptions'],
+])('the manual lists every option of %s.start', (name, type) => {
+  const source = readFileSync(join(root, 'src/ottla.ts'), 'utf8')
+  const [, head, body] = new RegExp(`^export interface ${type} (.*)\\{\\n([^]*?)^\\}`, 'm').exec(source)!
+  const current = body.replace(/\/\*\* @deprecated.*\n.*/g, '')
+  const declared = [...head.matchAll(/'(\w+)'/g), ...current.matchAll(/^ {2}(\w+)\??:/gm)].map(([, option]) => option)
+  const [, table] = readFileSync(join(root, 'docs/testing.md'), 'utf8').split(`\`${name}.start(options)\`:\n\n`)
+  const firstColumn = table.split('\n\n')[0].replace(/^\|([^|]*).*/gm, '$1')
+  expect([...firstColumn.matchAll(/`(\w+)`/g)].map(([, option]) => option).sort()).toEqual(declared.sort())
+})
+
 test('every command of the README exists', () => {
   const readme = readFileSync(join(root, 'README.md'), 'utf8')
   const scripts = (JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> }).scripts

@@ -26,7 +26,7 @@ export async function startSearchServer(maker: 'ottla' | 'elastic'): Promise<Sea
     maker === 'ottla'
       ? spawn(
           fileURLToPath(new URL('../../bin/ottla', import.meta.url)),
-          ['up', '--brokers', '0', '--coordinators', '0', '--search-port', String(port), '--data-dir', folder],
+          ['up', '--brokers', '0', '--zookeepers', '0', '--search-port', String(port), '--data-dir', folder],
           { stdio: ['ignore', output, output] },
         )
       : spawn('java', elasticArguments(folder, port, await freePort()), { stdio: ['ignore', output, output] })

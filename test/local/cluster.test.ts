@@ -1,4 +1,4 @@
-/** `ottla up --brokers N --coordinators N`: the built command, its processes and its output. */
+/** `ottla up --brokers N --zookeepers N`: the built command, its processes and its output. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { createServer, type AddressInfo } from 'node:net'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -65,10 +65,10 @@ const isAlive = (processId: number): boolean => {
   }
 }
 const servers = (up: Up): string => /Kafka +(\S+)/.exec(up.text)?.[1] ?? ''
-const names = ['coordinator-1', 'coordinator-2', 'coordinator-3', 'broker-0', 'broker-1', 'broker-2']
+const names = ['zookeeper-1', 'zookeeper-2', 'zookeeper-3', 'broker-0', 'broker-1', 'broker-2']
 
-test('three brokers and three coordinators are restarted, keep their data and stop in order; none outlives a killed supervisor', async () => {
-  const first = await up('--brokers', '3', '--coordinators', '3', '--data-dir', 'cluster')
+test('three brokers and three ZooKeeper servers are restarted, keep their data and stop in order; none outlives a killed supervisor', async () => {
+  const first = await up('--brokers', '3', '--zookeepers', '3', '--data-dir', 'cluster')
   const processes = names.map((name) => first.processOf(name))
   expect(processes.every(isAlive)).toBe(true)
   expect(
@@ -96,9 +96,9 @@ test('three brokers and three coordinators are restarted, keep their data and st
   expect(status.stdout.match(/ (follower|leader) +zxid 0x/g)).toHaveLength(3)
 
   process.kill(first.processOf('broker-1'), 'SIGKILL')
-  process.kill(first.processOf('coordinator-2'), 'SIGKILL')
+  process.kill(first.processOf('zookeeper-2'), 'SIGKILL')
   const restarted = Number((await first.says(/broker-1 runs again as process (\d+)/))[1])
-  await first.says(/coordinator-2 runs again as process \d+/)
+  await first.says(/zookeeper-2 runs again as process \d+/)
   expect(first.text).toMatch(/broker-1 \(process \d+\) ended with SIGKILL; its log is \S+\/logs\/broker-1\.log\. Started again in 0\.25 s/)
 
   // A second `ottla up` is refused on the same folder, whatever its options.
@@ -122,16 +122,16 @@ test('three brokers and three coordinators are restarted, keep their data and st
     ).toContain('stopped')
 })
 
-test('--coordinators alone starts an ensemble; --no-restart does not restart a server; a taken port leaves no process behind', async () => {
-  const ensemble = await up('--coordinators', '2', '--no-restart', '--data-dir', 'ensemble')
+test('--zookeepers alone starts an ensemble; --no-restart does not restart a server; a taken port leaves no process behind', async () => {
+  const ensemble = await up('--zookeepers', '2', '--no-restart', '--data-dir', 'ensemble')
   expect(ensemble.text).not.toContain('Kafka ')
   expect(run('zkCli.sh', '-server', /ZooKeeper +(\S+)/.exec(ensemble.text)![1], 'ls', '/').stdout).toContain('[zookeeper]')
-  process.kill(ensemble.processOf('coordinator-1'), 'SIGKILL')
-  await ensemble.says(/coordinator-1 \(process \d+\) ended with SIGKILL; .* It is not started again/)
+  process.kill(ensemble.processOf('zookeeper-1'), 'SIGKILL')
+  await ensemble.says(/zookeeper-1 \(process \d+\) ended with SIGKILL; .* It is not started again/)
   const status = run('ottla', 'status', '--data-dir', 'ensemble', '--json')
   expect([status.status, (JSON.parse(status.stdout) as { ok: boolean }).ok]).toEqual([1, false])
   expect(status.stdout).toContain('nothing listens on 127.0.0.1:')
-  process.kill(ensemble.processOf('coordinator-2'), 'SIGKILL')
+  process.kill(ensemble.processOf('zookeeper-2'), 'SIGKILL')
   await ensemble.says(/No server is left/)
   expect(await ensemble.stop('SIGTERM')).toBe(1)
 
@@ -169,13 +169,13 @@ test('the number of servers comes from the options or the folder, and contradict
   const data = join(folder, 'shapes')
   const at = ['--data-dir', data]
   expect(shape(...at)).toBeUndefined()
-  expect(shape(...at, '--brokers', '1', '--coordinators', '1')).toBeUndefined()
-  expect(shape(...at, '--brokers', '3')).toEqual({ brokers: 3, coordinators: 1 })
-  expect(shape(...at, '--coordinators', '5')).toEqual({ brokers: 0, coordinators: 5 })
-  expect(shape(...at, '--coordinators', '1')).toEqual({ brokers: 0, coordinators: 1 })
+  expect(shape(...at, '--brokers', '1', '--zookeepers', '1')).toBeUndefined()
+  expect(shape(...at, '--brokers', '3')).toEqual({ brokers: 3, zookeepers: 1 })
+  expect(shape(...at, '--zookeepers', '5')).toEqual({ brokers: 0, zookeepers: 5 })
+  expect(shape(...at, '--zookeepers', '1')).toEqual({ brokers: 0, zookeepers: 1 })
   mkdirSync(join(data, 'zookeeper', 'version-2'), { recursive: true })
-  expect(() => shape(...at, '--brokers', '3', '--coordinators', '3')).toThrow(
-    'holds the data of one coordinator, which cannot be started as 3',
+  expect(() => shape(...at, '--brokers', '3', '--zookeepers', '3')).toThrow(
+    'holds the data of one ZooKeeper server, which cannot be started as 3',
   )
   const record: ClusterRecord = {
     host: 'localhost',
@@ -183,14 +183,14 @@ test('the number of servers comes from the options or the folder, and contradict
     coordinators: [{ id: 1, port: 2181, quorum: 0, election: 0 }],
   }
   writeRecord(data, record)
-  expect(shape(...at)).toEqual({ brokers: 3, coordinators: 1 })
-  expect(shape(...at, '--brokers', '5')).toEqual({ brokers: 5, coordinators: 1 })
+  expect(shape(...at)).toEqual({ brokers: 3, zookeepers: 1 })
+  expect(shape(...at, '--brokers', '5')).toEqual({ brokers: 5, zookeepers: 1 })
   expect(() => shape(...at, '--brokers', '2')).toThrow('holds the data of 3 brokers')
   writeFileSync(join(data, 'ottla.json'), '{"host":"x"}')
   expect(() => shape(...at)).toThrow(/ottla\.json is damaged .* remove it/)
   expect(() => shape('--brokers', '100')).toThrow('between 0 and 99')
-  expect(() => shape('--coordinators', '100')).toThrow('between 0 and 99')
-  expect(() => shape('--coordinators', '0')).toThrow('a broker needs a coordinator')
+  expect(() => shape('--zookeepers', '100')).toThrow('between 0 and 99')
+  expect(() => shape('--zookeepers', '0')).toThrow('a broker needs a ZooKeeper server')
 })
 
 test('the files of a cluster have ports, folders, and replication factors that fit its size', () => {
@@ -209,12 +209,13 @@ test('the files of a cluster have ports, folders, and replication factors that f
     overrides: [{ key: 'num.partitions', value: '3' }],
   })
   expect(plans.map(({ name, ports }) => [name, ...ports])).toEqual([
-    ['coordinator-1', 2181, 2888, 3888],
-    ['coordinator-2', 2182, 2889, 3889],
-    ['coordinator-3', 2183, 2890, 3890],
+    ['zookeeper-1', 2181, 2888, 3888],
+    ['zookeeper-2', 2182, 2889, 3889],
+    ['zookeeper-3', 2183, 2890, 3890],
     ['broker-0', 9092],
     ['broker-1', 9093],
   ])
+  expect([plans[1].configFile, plans[1].logFile]).toEqual(['/d/config/coordinator-2.cfg', '/d/logs/coordinator-2.log'])
   expect(plans[1].files).toEqual({ '/d/zookeeper-2/myid': '2\n' })
   expect(plans[1].configText).toContain('server.3=127.0.0.1:2890:3890\n')
   expect(plans[4].configText.split('\n').slice(1, 10)).toEqual([

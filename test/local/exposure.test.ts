@@ -47,8 +47,8 @@ test.each<[string[], string[], string | undefined]>([
   [['--secure'], ['Kafka'], undefined],
   [['--override', 'listeners=PLAINTEXT://localhost:0'], ['ZooKeeper'], 'connect to ZooKeeper without'],
   [['--host', '0.0.0.0', '--search-port', '0'], ['Kafka', 'ZooKeeper', 'Search', 'Console'], 'the search server and the console without'],
-  [['--brokers', '0', '--coordinators', '0', '--search-port', '0', '--host', '0.0.0.0'], ['Search'], 'to the search server without'],
-  [['--brokers', '0', '--coordinators', '1'], ['ZooKeeper'], 'connect to ZooKeeper without'],
+  [['--brokers', '0', '--zookeepers', '0', '--search-port', '0', '--host', '0.0.0.0'], ['Search'], 'to the search server without'],
+  [['--brokers', '0', '--zookeepers', '1'], ['ZooKeeper'], 'connect to ZooKeeper without'],
 ])('ottla up %j says what listens on every interface, and warns', async (args, everywhere, warning) => {
   const printed = await started([...up, ...args])
   expect([...printed.matchAll(/^ +(\w+) .*every interface/gm)].map(([, part]) => part)).toEqual(everywhere)

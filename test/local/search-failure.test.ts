@@ -75,7 +75,7 @@ test('the broker outlives failures of the search server, which comes back with a
 }, 60_000)
 
 test('without a broker, the process ends with the search server', async () => {
-  await start('--brokers', '0', '--coordinators', '0', '--no-restart')
+  await start('--brokers', '0', '--zookeepers', '0', '--no-restart')
   await writeFile(join(folder, 'fail-once'), '')
   expect(await once(server, 'close')).toEqual([1, null])
   expect(printed).toContain('is not started again')

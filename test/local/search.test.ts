@@ -17,7 +17,7 @@ afterEach(async () => {
 })
 /** Returns the address in its output. */
 async function start(): Promise<string> {
-  const child = spawn(program, ['up', '--brokers', '0', '--coordinators', '0', '--search-port', '0', '--data-dir', folder])
+  const child = spawn(program, ['up', '--brokers', '0', '--zookeepers', '0', '--search-port', '0', '--data-dir', folder])
   server = child
   let printed = ''
   for await (const text of child.stdout) {

@@ -58,7 +58,7 @@ async function secretAt(connect: string, logins?: string): Promise<string> {
 const zookeeperIn = (text: string): string => /ZooKeeper +(\S+)/.exec(text)![1]
 
 test('the printed commands work, nothing else gets in, and the next start continues with the same files', async () => {
-  const first = await up('--secure', '--brokers', '2', '--coordinators', '3', '--data-dir', 'two')
+  const first = await up('--secure', '--brokers', '2', '--zookeepers', '3', '--data-dir', 'two')
   const commands = first.text.split('\n').filter((line) => line.startsWith('  ') && line.includes('--data-dir') === line.includes('status'))
   const typed = commands.filter((line) => /kafka-|ottla status/.test(line))
   expect(typed).toHaveLength(4)

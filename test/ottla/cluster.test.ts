@@ -58,3 +58,9 @@ test('three brokers and an ensemble run in one process: a topic survives the end
   }
   expect(existsSync(cluster.dataDir)).toBe(false)
 })
+
+test.each([{ zookeepers: 1 }, { coordinators: 1 }])('%j chooses the number of ZooKeeper servers', async (options) => {
+  const cluster = await OttlaCluster.start({ brokers: 1, ...options })
+  await cluster.stop()
+  expect(cluster.zookeeperConnect.split(',')).toHaveLength(1)
+})

@@ -96,9 +96,9 @@ export function clusterReadyMessage({
   const servers = serversOf(record)
   const rows = [
     ...coordinators.map(({ id, port, quorum, election }) => [
-      `coordinator-${id}`,
+      `zookeeper-${id}`,
       `port ${port}${quorum === 0 ? '' : `, among themselves ${quorum} and ${election}`}`,
-      processId(`coordinator-${id}`),
+      processId(`zookeeper-${id}`),
     ]),
     ...brokers.map(({ id, port }) => [`broker-${id}`, `port ${port}`, processId(`broker-${id}`)]),
   ]

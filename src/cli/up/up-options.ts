@@ -40,13 +40,13 @@ export const upOptions: Readonly<Record<string, Option>> = {
   },
   '--brokers': {
     value: 'N',
-    about: 'so many brokers, as supervised processes with ports from --kafka-port on (default: 1; 0 with --coordinators alone)',
+    about: 'so many brokers, as supervised processes with ports from --kafka-port on (default: 1; 0 with --zookeepers alone)',
     set: (options, value) => (options.brokers = count('--brokers', value, 0)),
   },
-  '--coordinators': {
+  '--zookeepers': {
     value: 'N',
     about: 'a ZooKeeper ensemble of so many servers, as supervised processes with ports from --zookeeper-port on (default: 1)',
-    set: (options, value) => (options.coordinators = count('--coordinators', value, 0)),
+    set: (options, value) => (options.zookeepers = count('--zookeepers', value, 0)),
   },
   '--metrics-port': {
     value: 'N',
@@ -96,7 +96,7 @@ export function parseUpOptions(args: readonly string[]): UpOptions {
     overrides: [],
     verbose: false,
     brokers: undefined,
-    coordinators: undefined,
+    zookeepers: undefined,
     searchPort: undefined,
     logs: [],
     consolePort: undefined,
@@ -106,7 +106,9 @@ export function parseUpOptions(args: readonly string[]): UpOptions {
   }
   for (let index = 0; index < args.length; index++) {
     const [, name, inline] = /^(--[^=]+)(?:=(.*))?$/s.exec(args[index]) ?? []
-    const option = name !== undefined && Object.hasOwn(upOptions, name) ? upOptions[name] : undefined
+    // Scripts written for 0.1.0 have the older name.
+    const known = name === '--coordinators' ? '--zookeepers' : name
+    const option = known !== undefined && Object.hasOwn(upOptions, known) ? upOptions[known] : undefined
     if (name === undefined || option === undefined) throw new UsageError(unknownOption(args[index], name))
     if (option.value === undefined) {
       if (inline !== undefined) throw new UsageError(`${name} takes no value`)

@@ -21,7 +21,7 @@ export async function up(args: readonly string[]): Promise<string> {
   const options = parseUpOptions(args)
   endWithNpm()
   outliveReaders()
-  if (options.brokers === 0 && options.coordinators === 0) {
+  if (options.brokers === 0 && options.zookeepers === 0) {
     const started = await (await import('../../local/search-thread.ts')).startSearchAlone(options, surroundings)
     return (await import('./ready-message.ts')).searchReadyMessage({ ...started, ...program() })
   }

@@ -97,7 +97,7 @@ output.kafka: {hosts: [${brokers.addresses.map((address) => `'${address}'`).join
       const nginx = stage(where('nginx'), '-p', folder, '-c', nginxConf)
       const shipper = stage(program('filebeat'), '-e', '-c', filebeatYml, '--path.data', join(dataDisk, 'filebeat'))
       const processor = stage(program('logstash'), '-f', pipelineConf, '--path.data', join(dataDisk, 'logstash'), '--api.enabled=false')
-      const storeOptions = ['--brokers', '0', '--coordinators', '0', '--host', '127.0.0.1', '--search-port', String(storePort)]
+      const storeOptions = ['--brokers', '0', '--zookeepers', '0', '--host', '127.0.0.1', '--search-port', String(storePort)]
       const store = stage(program('ottla'), 'up', ...storeOptions, '--data-dir', storeDisk)
 
       async function ask<T>(method: string, path: string, body?: object): Promise<T | undefined> {
