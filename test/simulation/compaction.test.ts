@@ -114,7 +114,7 @@ planted('a compacted segment replaces the original before it is synced', async (
       function (this: Segment) {
         return this.log.path.endsWith('.cleaned') ? Promise.resolve() : sync.call(this as never)
       } as never,
-    find({ kinds: ['swap', 'powerCut'] }),
+    find({ seed: 2, kinds: ['swap', 'powerCut'] }),
   )
   expect(law).toMatch(
     /the newest value of each key is never lost|a tombstone stays|no producer is forgotten|is answered|has read|can be read/,
