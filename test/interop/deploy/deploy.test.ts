@@ -126,9 +126,9 @@ else
       await on('kafka1', `mkdir -p ${units}/ottla-kafka.service.d && cat >${units}/ottla-kafka.service.d/slow.conf`, slowStart)
       for (const name of ['kafka1', 'kafka2']) await machines.cutPower(name)
       for (const name of ['kafka1', 'kafka2']) await machines.boot(name)
-      const { code, stdout } = await deploy('server.properties:\n  num.partitions: 4\n')
+      const { code, stdout, stderr } = await deploy('server.properties:\n  num.partitions: 4\n')
       // It waits for servers that are about to start, and starts none itself.
-      expect(stdout).toMatch(/^(Everything is as it should be|Nothing is to be changed)/)
+      expect(stdout, stderr).toMatch(/^(Everything is as it should be|Nothing is to be changed)/)
       expect(code).toBe(0)
     })
   })
