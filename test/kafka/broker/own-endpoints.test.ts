@@ -69,7 +69,8 @@ test('a listener is added and removed, and addresses are advertised, while the b
       ),
     )
     .toBe('closed')
-  expect(await toldAt(port)).toBe(`127.0.0.1:${port}`)
+  // The registered address reaches the broker's metadata through the controller.
+  await expect.poll(() => toldAt(port)).toBe(`127.0.0.1:${port}`)
 })
 test('if a port is taken, all listeners stay as they were', async () => {
   broker = await startBroker()
