@@ -21,10 +21,7 @@ export interface Timers {
   every(ms: number, then: () => void): Timer
   /** Runs `then` at the end of the event loop's turn, after all input of this turn was handled. */
   endOfTurn(then: () => void): void
-  /**
-   * Runs `then` after the current code and all promises that it settles, before any other event of this turn. The reads of several busy
-   * connections of a listener with `givesRoom` may be one event.
-   */
+  /** Runs `then` after the current code and all promises that it settles, before any other event of this turn. */
   afterPromises(then: () => void): void
   sleep(ms: number): Promise<void>
 }
@@ -156,7 +153,6 @@ export interface Connection {
   write(pieces: readonly Uint8Array[], sent?: () => void): boolean
   /** The same with ranges of files among the pieces. Undefined with TLS, and on a host that cannot send them. */
   readonly writeWithRanges?: (pieces: readonly (Uint8Array | FileRange)[], sent?: () => void) => boolean
-  /** On a listener with `givesRoom`, one more chunk may arrive if this is called while another connection's data is handled. */
   pause(): void
   resume(): void
   /** Sends everything written so far, then closes. */

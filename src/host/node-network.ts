@@ -4,7 +4,6 @@ import { createServer, Socket, type Server } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import type { Connection, FileRange, ListenerSocket, Network } from './host.ts'
-import { BusyReads, BusySockets } from './node-busy-reads.ts'
 import { firstRoom, readingDirectly, readingInto, takenOver, type DirectReads } from './node-direct-reads.ts'
 import { addressesOf, nameOf } from './node-names.ts'
 import { RangeWrites } from './node-range-writes.ts'
@@ -31,17 +30,14 @@ class NodeConnection implements Connection {
   #rangeWrites: RangeWrites | undefined
   #drained: (() => void) | undefined
   readonly #polling: Polling | undefined
-  readonly #busySockets: BusySockets | undefined
-  #busyReads: BusyReads | undefined
   /** −1 with TLS and on Windows. Valid only while the socket is writable: its number is given to another file after the close. */
   readonly #descriptor: number = -1
-  constructor(socket: Socket, reads?: DirectReads, listener?: { polling: Polling; busySockets: BusySockets }) {
+  constructor(socket: Socket, reads?: DirectReads, polling?: Polling) {
     this.#socket = socket
     if (socket instanceof TLSSocket) this.#tlsWrites = new TlsWrites(socket)
     else this.#descriptor = descriptorOf(socket)
     if (this.#descriptor >= 0) this.writeWithRanges = (pieces, sent) => this.#writeWithRanges(pieces, sent)
-    this.#polling = listener?.polling
-    this.#busySockets = listener?.busySockets
+    this.#polling = polling
     this.#reads = reads
     this.remoteAddress = plainAddress(socket.remoteAddress ?? '')
     this.remotePort = socket.remotePort ?? 0
@@ -71,8 +67,6 @@ class NodeConnection implements Connection {
     this.#reads.early = undefined
     this.#reads.handler = handler
     if (room) this.#reads.room = room
-    if (room && this.#busySockets && this.#descriptor >= 0)
-      this.#busyReads = new BusyReads(this.#socket, this.#descriptor, this.#reads, this.#busySockets)
     // As with a stream, the owner may finish its work first.
     if (early) queueMicrotask(() => early.forEach((chunk) => this.#socket.destroyed || handler(chunk)))
   }
@@ -125,8 +119,6 @@ class NodeConnection implements Connection {
   /** Passes the bytes to the kernel without Node's stream, which is 5 to 10 % of a small request. Returns how many it has taken. */
   #writeAtOnce(bytes: Uint8Array): number {
     if (this.#descriptor < 0 || !this.#socket.writable || this.#socket.writableLength > 0) return 0
-    const calls = this.#busyReads?.calls
-    if (calls) return calls.send(this.#descriptor, bytes)
     try {
       return writeSync(this.#descriptor, bytes, 0, bytes.length)
     } catch {
@@ -135,11 +127,10 @@ class NodeConnection implements Connection {
     }
   }
   pause(): void {
-    this.#busyReads?.leave()
     this.#socket.pause()
   }
   resume(): void {
-    if (!this.#busyReads?.calls) this.#socket.resume()
+    this.#socket.resume()
   }
   end(): void {
     if (this.#tlsWrites) this.#tlsWrites.end()
@@ -155,8 +146,8 @@ const plainAddress = (address: string): string => (address.startsWith('::ffff:')
 
 export const nodeNetwork: Network = {
   async listen({ host, port, backlog = 511, givesRoom = false, tls }, accept): Promise<ListenerSocket> {
-    const listener = { polling: new Polling(clock, timers), busySockets: new BusySockets() }
-    const accepted = (socket: Socket, reads?: DirectReads): void => accept(new NodeConnection(socket, reads, listener))
+    const polling = new Polling(clock, timers)
+    const accepted = (socket: Socket, reads?: DirectReads): void => accept(new NodeConnection(socket, reads, polling))
     const secure =
       tls &&
       secureServer(tls, (socket) => {

@@ -11,7 +11,7 @@ test('a C library without malloc_trim, such as musl, still provides the other ca
     if (declaration.includes('malloc_trim')) throw new Error("Cannot find function 'malloc_trim' in shared library")
     return () => 3
   }
-  const calls = new SystemCalls({ load: () => ({ func }), node: { poll: () => ({ close() {} }) } })
+  const calls = new SystemCalls({ load: () => ({ func }) })
   calls.releaseFreeMemory()
-  expect(calls.send(1, Buffer.from('abc'))).toBe(3)
+  expect(calls.sendFile(1, 2, 0, 3)).toBe(3)
 })
