@@ -1,7 +1,7 @@
 /**
  * A broker and its ZooKeeper server under a mixed load for `SOAK` minutes (an hour says something): steady and transactional producers,
  * groups whose members come and go, topics and sessions that live for a moment, retention that deletes all the time. Memory, open files and
- * latency must not grow. The table in docs/performance.md is the print of such a run.
+ * latency must not grow.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
