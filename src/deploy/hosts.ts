@@ -57,7 +57,7 @@ export async function connectHosts(
   return { hosts: hosts.flat(), failures }
 }
 
-/** Other names would need quotes in a service's files, and nobody may bring commands into them. */
+/** Other names would need quotes in a service's files, and a name must not bring commands into them. */
 const pathPattern = /^(?:\/[\w+-][\w.+-]*)+$/
 const userPattern = /^[a-z_][a-z0-9_-]*$/
 function checkOriginals(name: string, originals: Originals): void {

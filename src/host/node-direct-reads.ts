@@ -44,5 +44,5 @@ export function readingDirectly(socket: Socket, reads: DirectReads): DirectReads
   accepted._handle.useUserBuffer(first)
   return reads
 }
-/** The room for a read before the owner has said where it belongs. */
+/** The buffer for a read before the owner has said where it belongs. */
 export const firstRoom = (): Buffer => Buffer.allocUnsafeSlow(1024)

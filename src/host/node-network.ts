@@ -122,7 +122,7 @@ class NodeConnection implements Connection {
     try {
       return writeSync(this.#descriptor, bytes, 0, bytes.length)
     } catch {
-      // The stream waits until the kernel has room, or reports that the connection is broken.
+      // The stream waits until the kernel's buffer has space, or reports that the connection is broken.
       return 0
     }
   }

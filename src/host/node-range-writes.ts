@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { UnsentRangeError, type FileRange } from './host.ts'
 import { NodeFile } from './node-file.ts'
 
-/** Only a write of Node's stream learns when a full socket has room again, or why it is broken. So this much of a range is copied then. */
+/** Only a write of Node's stream learns when a full socket has space again, or why it is broken. So this much of a range is copied then. */
 const copiedSize = 16 * 1024
 
 type Step =

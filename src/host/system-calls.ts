@@ -5,7 +5,7 @@ interface Koffi {
   load(path: null): { func(declaration: string): (...values: (number | ArrayBufferView)[]) => number }
 }
 /**
- * The package `koffi` has an install script, so this is its binary alone. That is not an interface that its makers support: package.json
+ * The package `koffi` has an install script, so this is its binary alone. That is not an interface that its authors support: package.json
  * pins the version.
  */
 const koffiPackage = '@koromix/koffi-linux-x64'

@@ -197,7 +197,7 @@ function passwordsIn(path: string): Readonly<Record<string, string>> {
   return passwords
 }
 
-/** Logins at ZooKeeper. Its members need some, too: whoever joins an ensemble receives all znodes. */
+/** Logins at ZooKeeper. Its members need some, too: a server that joins an ensemble receives all znodes. */
 function jaasFile(password: string): string {
   const users = `user_${broker}="${password}"`
   const own = `username="${broker}" password="${password}"`

@@ -1,6 +1,6 @@
 /**
  * Runs a bundle with the code that V8 compiled at an earlier start. Compiling takes a third of the time to the first response. The compiled
- * code is kept in the folder of the bundle, because it can do as much harm as the bundle: nobody else may write it. If the folder is
+ * code is kept in the folder of the bundle, because it can do as much harm as the bundle: only its owner may write it. If the folder is
  * read-only, each start compiles the code again.
  */
 import { createHash } from 'node:crypto'

@@ -27,7 +27,7 @@ export function parseToken(text: string): Token {
   }
   return { header: read(parts[0], 'header'), claims: read(parts[1], 'content'), text }
 }
-/** A token without a signature: whoever receives it has to trust the sender. */
+/** A token without a signature: its receiver has to trust the sender. */
 export function unsecuredToken(claims: Claims): string {
   const text = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   return `${text({ alg: 'none' })}.${text(claims)}.`

@@ -16,7 +16,7 @@ async function pair(): Promise<{ server: Connection; client: Connection; close: 
   return { server: await server, client, close: () => listener.close() }
 }
 
-test('writes arrive whole and in order when the kernel has no room for them', async () => {
+test('writes arrive whole and in order when the kernel’s buffer is full', async () => {
   const { server, client, close } = await pair()
   const written: Buffer[] = []
   const write = (): boolean => {
@@ -30,7 +30,7 @@ test('writes arrive whole and in order when the kernel has no room for them', as
     while (write());
     expect(server.bufferedSize).toBeGreaterThan(0)
     const drained = new Promise<void>((done) => server.onDrain(done))
-    // The client makes room in the kernel, but the stream still has earlier bytes.
+    // The client drains the kernel's buffer, but the stream still has earlier bytes.
     await new Promise(setImmediate)
     write()
     await drained

@@ -35,7 +35,7 @@ beforeAll(async () => {
 })
 afterAll(() => rm(folder, { recursive: true }))
 
-test('columns are the same in memory, from the cache, and without room in the cache', () => {
+test('columns are the same in memory, from the cache, and with a full cache', () => {
   const numbers = ['time', 'some', 'many', 'large', 'nothing']
   const terms = ['path.text.keyword', 'tags.keyword', 'nothing']
   const shared = new TermNumbers().field('path')
@@ -56,7 +56,7 @@ test('columns are the same in memory, from the cache, and without room in the ca
   }
 })
 
-test('columns for which there is no room do not take new memory each time', () => {
+test('columns that do not fit the cache do not take new memory each time', () => {
   const segment = opened(new PartCache(0))
   const buffers = new Set<unknown>()
   for (let round = 0; round < 40; round++) for (const path of ['time', 'some', 'n']) buffers.add(segment.numberColumn(path)?.buffer)

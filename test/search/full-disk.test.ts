@@ -68,7 +68,7 @@ test.each<[string, Record<string, unknown>, number, number, number]>([
   expect(await statusOf(bench)).toBe(status)
 })
 
-test('writes resume below the high watermark, or at once with a new watermark, which needs no room', async () => {
+test('writes resume below the high watermark, or at once with a new watermark, which needs no disk space', async () => {
   const disk = newDisk()
   const bench = await start(disk)
   const statuses = []
@@ -171,7 +171,7 @@ function diskWith(fixture: string): SimulatedDisk {
   return disk
 }
 
-test.each([true, false])('a folder of release 0.1.0 with two indices of one name shows both; the disk has room: %s', async (hasRoom) => {
+test.each([true, false])('a folder of release 0.1.0 with two indices of one name shows both; the disk has space: %s', async (hasRoom) => {
   const disk = diskWith('same-names.json')
   if (!hasRoom) disk.capacity = disk.usedBytes
   for (let run = 0; run < 2; run++) {

@@ -9,8 +9,8 @@ const ownLogs = packagePath('logs')
 
 /**
  * The folder in the environment variable `variable`, or `logs` next to `bin`. If this user cannot write there, because the program belongs
- * to another one, the logs go to the data folder, and standard error says so. Servers of both makers ignore such files there. Throws a
- * UsageError if no folder can be written to.
+ * to another one, the logs go to the data folder, and standard error says so. Apache's and Ottla's servers ignore such files there. Throws
+ * a UsageError if no folder can be written to.
  */
 export function logFolder(
   variable: 'LOG_DIR' | 'ZOO_LOG_DIR',

@@ -1,4 +1,4 @@
-/** One broker: starts its rooms with the steps in `start/`, and stops them. */
+/** One broker: starts its services with the steps in `start/`, and stops them. */
 import type { Host, Logger } from '../../host/host.ts'
 import { withLevels } from '../../host/logger.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'
@@ -44,7 +44,7 @@ export class Broker {
     return this.#endpoints.bound
   }
 
-  /** Rejects with the reason, after stopping the rooms that had been started. */
+  /** Rejects with the reason, after stopping the services that had been started. */
   static async start(given: Host, settings: BrokerSettings, options: BrokerOptions = {}): Promise<Broker> {
     const host = { ...given, logger: withLevels(given.logger) }
     const { values } = settings
@@ -78,7 +78,7 @@ export class Broker {
       try {
         await step()
       } catch (error) {
-        // One room that fails to stop must not keep the logs from being closed.
+        // One service that fails to stop must not keep the logs from being closed.
         failure ??= error
         this.#log.error('a step of the shutdown failed; the others go on', { error })
       }

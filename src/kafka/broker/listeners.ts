@@ -69,7 +69,7 @@ export class Listeners {
   /** The certificates in use, by listener. */
   readonly #tls = new Map<string, TlsOptions>()
   readonly #certificates = new WeakMap<TlsOptions, X509Certificate>()
-  /** Accepted by the system, and not served before there is room for them. */
+  /** Accepted by the system, and not served before the limits allow them. */
   readonly #waiting = new Set<Newcomer>()
   readonly #turnedAway: Seldom
   #dispatcher: Dispatcher | undefined

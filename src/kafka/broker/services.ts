@@ -1,4 +1,4 @@
-/** The rooms of a running broker, for its handlers. */
+/** The services of a running broker, for its handlers. */
 import type { Host } from '../../host/host.ts'
 import type { LoggerLevels } from '../../host/logger-levels.ts'
 import type { BrokerSettings } from '../config/broker-settings.ts'

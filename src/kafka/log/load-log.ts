@@ -134,7 +134,7 @@ export async function loadLog(context: LogContext, request: LoadRequest): Promis
         ? (position: number, size: number) => setTailAside(context, segment, position, size)
         : undefined
     const recovered = await recoverSegment(segment, { producers, epochs, indexIntervalBytes: config.indexIntervalBytes, keepTail })
-    // A segment is trimmed after the next one begins, so a crash may leave preallocated room in any of them.
+    // A segment is trimmed after the next one begins, so a crash may leave preallocated space in any of them.
     const isPreallocated = config.preallocate && recovered.isUnused
     if (recovered.cut > 0 && !isPreallocated) {
       log.warn('a segment was truncated at its first invalid batch', {
@@ -148,7 +148,7 @@ export async function loadLog(context: LogContext, request: LoadRequest): Promis
     const next = segments[index + 1] as Segment | undefined
     // After a power failure a segment may exist although an older one has lost records. Apache's broker serves such a log with its gap. In
     // a compacted topic an empty last segment shows that the gap does not come from compaction: the log's end is lost.
-    // Preallocated room shows the same, because compacted segments have none.
+    // Preallocated space shows the same, because compacted segments have none.
     const isGap =
       next !== undefined &&
       next.baseOffset > recovered.nextOffset &&

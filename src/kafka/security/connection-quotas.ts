@@ -15,7 +15,7 @@ interface Newcomer {
   readonly listener: string
   readonly address: string
 }
-/** `wait`: there is no room now. `close`: after `waitMs`, so that the client does not come back at once. */
+/** `wait`: the limit is reached for now. `close`: after `waitMs`, so that the client does not come back at once. */
 type Verdict =
   | { readonly kind: 'accept' }
   | { readonly kind: 'wait'; readonly waitMs: number }

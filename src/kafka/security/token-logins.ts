@@ -97,7 +97,7 @@ function signedTokens(host: Host, url: string | null, { listener, settings, modu
     const token = parseToken(text)
     if (!(await isSignedBy(await keys.for(token), token))) throw new TokenError('no key of the issuer has signed the token')
     const { aud, iss, iat } = token.claims
-    // A token for someone else must not open this door, even if nobody has said whom tokens are for.
+    // A token for another audience must be refused, even if no audience is configured.
     if ((aud !== undefined || audiences.length > 0) && ![aud].flat().some((one) => audiences.includes(String(one))))
       throw new TokenError('the token is for another audience than sasl.oauthbearer.expected.audience')
     if (issuer !== null && iss !== issuer) throw new TokenError('the token is of another issuer than sasl.oauthbearer.expected.issuer')

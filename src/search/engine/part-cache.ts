@@ -52,7 +52,7 @@ export class PartCache {
   }
   /**
    * For a column that a search reads once from its beginning to its end. A search of all segments would otherwise replace everything in the
-   * cache, and leave as much garbage. Unless there is room, the column is in passing memory.
+   * cache, and leave as much garbage. Unless the cache has space, the column is in passing memory.
    */
   pass<T>(key: string, size: number, load: (into: ArrayBuffer) => T): T {
     const known = this.find<T>(key)

@@ -35,7 +35,7 @@ export class SliceFiles {
   get hasWrites(): boolean {
     return this.log.hasPending || this.#endedLogs.length > 0
   }
-  /** Why the index takes no writes. One slice may stay in memory: on a small disk, there can be room for much but not for its file. */
+  /** Why the index takes no writes. One slice may stay in memory: on a small disk, there can be space for much but not for its file. */
   get failure(): Error | undefined {
     return !this.#isSettled || this.unwrittenSlices > 1 ? this.#failure : undefined
   }

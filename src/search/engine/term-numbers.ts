@@ -57,7 +57,7 @@ export class TermNumbers {
 
   field(path: string): FieldNumbers {
     let field = this.#fields.get(path)
-    // The terms of deleted segments stay until there is no more room. Then the numbers begin again.
+    // The terms of deleted segments stay until the table is full. Then the numbers begin again.
     if (!field || field.isFull) field = new FieldNumbers(++this.#generation)
     this.#fields.delete(path)
     this.#fields.set(path, field)

@@ -7,7 +7,7 @@ import { bytesOf } from '../body/units.ts'
 const prefix = 'cluster.routing.allocation.disk.'
 /**
  * Writes stop at `flood_stage` and resume below `high`. The headroom limits the free space that a percentage demands. Elasticsearch has
- * 150 GB and 100 GB there, for moving shards and merging them. This server needs room for one slice, and may run on a full laptop.
+ * 150 GB and 100 GB there, for moving shards and merging them. This server needs space for one slice, and may run on a full laptop.
  */
 export const diskDefaults: Readonly<Record<string, string>> = {
   [`${prefix}threshold_enabled`]: 'true',

@@ -164,7 +164,7 @@ export class IndexFiles {
       unfinished(cause)
     }
   }
-  /** Some file systems need space for a sync. The removal that makes room must not depend on it. */
+  /** Some file systems need space for a sync. The removal that frees space must not depend on it. */
   async #syncIfRoom(directory: string): Promise<void> {
     try {
       await this.#disk.syncDirectory(directory)

@@ -17,7 +17,7 @@ type Phases = Readonly<Record<string, Phase | undefined>>
 export async function applyPolicies(node: SearchNode): Promise<void> {
   const apply = async (name: string): Promise<void> => {
     try {
-      // One change for each index: a rollover that finds no room must not prevent a deletion. Other changes may come first.
+      // One change for each index: a rollover that finds no disk space must not prevent a deletion. Other changes may come first.
       if (dueStep(node, name)) await node.indices.commits.change(() => dueStep(node, name)?.())
     } catch (error) {
       const policy = node.index(name)?.setting('lifecycle.name')

@@ -314,7 +314,7 @@ class Guarded implements Connection {
   }
 }
 
-/** Undefined if more bytes are needed. Whoever reads an invalid introduction refuses it. */
+/** Undefined if more bytes are needed. The reader refuses an invalid introduction. */
 function introductionSize(bytes: Buffer): number | undefined {
   try {
     return readInitial(bytes)?.size

@@ -6,7 +6,7 @@ import { decodeBatches } from '../../../src/kafka/records/decode.ts'
 import { SimulatedDisk } from '../../../src/simulation/disk.ts'
 import { openOn, produce } from './bench.ts'
 
-/** Room for two batches. */
+/** Memory for two batches. */
 const maxBytes = 100_000
 
 /** Batch `n` has offset `n`, and its value is filled with `n`. */
@@ -95,7 +95,7 @@ test('the file of a log that is closed during a read is not opened again', async
   expect(operations).toEqual([])
 })
 
-test('when the memory is full, only reads that were not requested for a while make room', async () => {
+test('when the memory is full, only reads that were not requested for a while are evicted', async () => {
   const { host, log } = await aLongLog()
   const reads = new LargeReads(host.clock, 2 * maxBytes)
   const ahead = async (...positions: number[]) => {

@@ -57,7 +57,7 @@ test('small batches are kept in the buffer of their joined write, and reads cont
   expect(await read(0)).toEqual([0, 1, 2, 3, 4])
   expect(await read(3)).toEqual([3, 4])
   expect(reads).toBe(0)
-  // A read must neither begin within the batches in memory, nor end before them while there is room for some.
+  // A read must neither begin within the batches in memory, nor end before them while the response has space for some.
   expect((await read(2))[0]).toBe(2)
   expect(await read(1, 10)).toEqual([1])
   expect(reads).toBeGreaterThan(0)

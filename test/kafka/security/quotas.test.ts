@@ -52,7 +52,7 @@ test('the most specific quota applies, and clients share it as with Apache', () 
   expect([most('alice', 'other'), most('bob', 'a b'), most('bob', 'other')]).toEqual([70, 50, 40])
   for (const [type, entity] of entities.slice(2)) quotas.set(type, entity, {})
   expect([most('bob', 'a b'), most('bob', 'other')]).toEqual([20, 10])
-  // One client id is one quota, whoever uses it.
+  // One client id is one quota, for all users.
   expect(quotas.record('producer_byte_rate', { user: 'bob', clientId: 'x' }, 10)).toBe(0)
   expect(quotas.record('producer_byte_rate', { user: 'eve', clientId: 'x' }, 1)).toBeGreaterThan(0)
   expect(quotas.record('producer_byte_rate', { user: 'eve', clientId: 'y' }, 1)).toBe(0)

@@ -106,7 +106,7 @@ class Producing implements AppendOptions {
     return { responses, nodeEndpoints: nodesOf(context, answers) }
   }
 }
-// oxlint-disable-next-line no-new-array -- a list that grows gets room for seventeen items
+// oxlint-disable-next-line no-new-array -- a list that grows allocates seventeen items
 const listOf = <Item>(length: number): Item[] => new Array<Item>(length)
 
 /** Errors of the whole request. */

@@ -1,4 +1,4 @@
-/** Makes the rooms of a broker, and joins the cluster with them, in the order of Apache's `KafkaServer.startup`. */
+/** Makes the services of a broker, and joins the cluster with them, in the order of Apache's `KafkaServer.startup`. */
 import { join } from 'node:path'
 import { History } from '../../history/history.ts'
 import type { Registrar } from '../../metadata/membership.ts'

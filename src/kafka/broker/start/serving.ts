@@ -1,4 +1,4 @@
-/** Lets the listeners answer requests, and the metrics show the rooms. */
+/** Lets the listeners answer requests, and the metrics show the services. */
 import { MetricsServer } from '../../metrics/metrics-server.ts'
 import { Traffic } from '../../metrics/traffic.ts'
 import type { Authorizer } from '../../security/authorizer.ts'

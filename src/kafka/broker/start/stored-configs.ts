@@ -1,4 +1,4 @@
-/** Applies the stored configurations to the rooms that they concern: at the start, and after each change. */
+/** Applies the stored configurations to the services that they concern: at the start, and after each change. */
 import type { Controller } from '../../controller/controller.ts'
 import { defaultEntity, type ConfigOverrides } from '../../metadata/config-store.ts'
 import { unreadable, UnreadableError } from '../../metadata/store-errors.ts'
