@@ -1,5 +1,6 @@
 /** Statistics of logstash, and its dead letters. */
 import { join } from 'node:path'
+import { withoutMarks } from '../../pipeline/elastic/document-ids.ts'
 import { readJson, writeJson } from '../../text/json.ts'
 import { ApiError } from '../api-error.ts'
 import type { Clients } from '../clients.ts'
@@ -71,7 +72,7 @@ async function deadLettersIn({ host: { disk }, servers: { deadLetters: folder } 
       // The first line may be incomplete, and the last one not fully written.
       for (const line of lines.slice(from === 0 ? 0 : 1, -1)) {
         const { id = '', reason, entry_time: at, event } = readJson(line, { anyDepth: true }) as DeadLetter
-        found.push({ id, at, reason, event: writeJson(event) })
+        found.push({ id: withoutMarks(id), at, reason, event: writeJson(event) })
       }
     } finally {
       await file.close()
