@@ -30,6 +30,7 @@ export class EarlierDocuments {
   readonly #settled = new Set<string>()
   readonly #refreshed = new Set<string>()
   #isForbidden = false
+  #canSearch: Promise<boolean> | undefined
 
   constructor(client: ElasticClient, logger: Logger) {
     this.#client = client
@@ -60,9 +61,15 @@ export class EarlierDocuments {
       for (const key of settled) this.#settled.add(key)
     }
   }
+  /** Some destinations speak only the bulk API. A search must not hold their documents back. */
+  async #isSearchServer(): Promise<boolean> {
+    const response = await this.#client.insist('GET', '/')
+    return response.status === 403 || objectIn<{ version: unknown }>(response)?.version !== undefined
+  }
   async #find(index: string, actions: readonly OwnAction[]): Promise<Map<string, Source>> {
     const found = new Map<string, Source>()
     const place = `/${encodeURIComponent(index)}`
+    if (!(await (this.#canSearch ??= this.#isSearchServer()))) return found
     // A search sees only refreshed documents. `_mget` needs no refresh, but does not work on data streams.
     if (!this.#refreshed.has(index) && (await this.#client.insist('POST', `${place}/_refresh`)).status === 404) return found
     this.#refreshed.add(index)
