@@ -250,10 +250,7 @@ export class GroupMember {
     return !codes.some(overtaken)
   }
 
-  /** The committed offsets by `partitionName`, without partitions that have none. */
-  committed(partitions: readonly TopicPartition[]): Promise<Map<string, number>> {
-    return committedOffsets(this.#options.client, this.#options.groupId, partitions)
-  }
+  /** Partitions without a committed offset are left out. */
   commits(partitions: readonly TopicPartition[]): Promise<Committed[]> {
     return commitsOf(this.#options.client, this.#options.groupId, partitions)
   }
