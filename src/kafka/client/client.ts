@@ -84,6 +84,10 @@ export class KafkaClient {
     return this.#clusterId
   }
 
+  /** Limit for a whole call with all its attempts, ms. */
+  get callTimeoutMs(): number {
+    return this.#options.callTimeoutMs ?? 60_000
+  }
   /** Limit for one request, ms. */
   get requestTimeoutMs(): number {
     return this.#options.requestTimeoutMs ?? 30_000
@@ -125,7 +129,7 @@ export class KafkaClient {
   }
 
   /** Repeats `attempt` until it succeeds, fails with an error that is not retriable, or the time is up. Throws the last error. */
-  async retrying<T>(what: string, attempt: () => Promise<T>, callTimeoutMs = this.#options.callTimeoutMs ?? 60_000): Promise<T> {
+  async retrying<T>(what: string, attempt: () => Promise<T>, callTimeoutMs = this.callTimeoutMs): Promise<T> {
     const { host, retryBackoffMs = 100 } = this.#options
     const deadline = host.clock.monotonic() + callTimeoutMs
     for (let attempts = 1; ; attempts++) {

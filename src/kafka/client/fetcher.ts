@@ -232,10 +232,7 @@ export class Fetcher {
     const name = partitionName(from)
     if (to === 'none')
       throw new RefusedError(errors.offsetOutOfRange, `offset ${from.offset} of ${name} is not in the log, and auto.offset.reset is none`)
-    const found = await listOffsets(client, [{ ...from, timestamp: to === 'earliest' ? earliest : latest }], {
-      readCommitted,
-      callTimeoutMs: 60_000,
-    })
+    const found = await listOffsets(client, [{ ...from, timestamp: to === 'earliest' ? earliest : latest }], { readCommitted })
     const position = this.#positions.get(name)
     if (position?.offset !== from.offset || position.topicId !== from.topicId) return
     position.offset = found.get(name) ?? from.offset

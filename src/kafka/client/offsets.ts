@@ -9,6 +9,8 @@ export interface TopicPartition {
 }
 export const latest = -1n
 export const earliest = -2n
+/** For a client without a limit: a partition may have gone with its topic. */
+const waitMsMax = 60_000
 
 export const partitionName = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
@@ -67,7 +69,7 @@ export async function listOffsets(
           }
       }
     },
-    callTimeoutMs,
+    callTimeoutMs ?? (client.callTimeoutMs === Infinity ? waitMsMax : undefined),
   )
   return found
 }

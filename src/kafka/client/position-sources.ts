@@ -22,8 +22,7 @@ export async function endsOf(
   const found = await listOffsets(
     client,
     partitions.map((one) => ({ ...one, timestamp: reset === 'earliest' ? earliest : latest })),
-    // A partition may have gone with its topic. Even a patient client must not wait for it for ever.
-    { readCommitted, callTimeoutMs: 60_000 },
+    { readCommitted },
   )
   return partitions.map((one) => ({ ...one, offset: found.get(partitionName(one)) ?? 0 }))
 }
