@@ -337,6 +337,7 @@ export class Deployment {
     }
     if (kind === 'restore') {
       await this.#retire(host, service)
+      if (service === 'kafka') await this.#unregistered(member.brokerId)
       return ssh.call('recall', { config, name: service })
     }
     if (kind !== 'restart' || step.why !== undefined) {
@@ -344,6 +345,18 @@ export class Deployment {
       await ssh.call('configure', this.#changeOf(host, service, release))
     }
     if (kind !== 'write') await ssh.call('restart', { manager, name: service })
+  }
+  /**
+   * A broker that stops without a connection to ZooKeeper stays registered until its session expires. Apache's broker exits if it finds
+   * that registration, and not every host restarts it. After the timeout the restore goes on, and its next step reports any failure.
+   */
+  async #unregistered(brokerId: number): Promise<void> {
+    const deadline = performance.now() + this.#options.timeoutMs
+    while (performance.now() < deadline) {
+      const { zookeepers, brokers } = await this.clusterState()
+      if (brokers[brokerId] === undefined && Object.values(zookeepers).some((mode) => mode !== null)) return
+      await sleep(pollMs)
+    }
   }
   async #retire(name: string, service: ServiceName): Promise<void> {
     const { ssh, facts, originals } = this.#hosts.get(name)!

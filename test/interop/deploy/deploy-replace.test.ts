@@ -102,6 +102,11 @@ else
       expect(await on(`bash -c 'exec 3<>/dev/tcp/kafka1/2182; echo ruok >&3; cat <&3'`)).toBe('imok')
       expect(await succeeds('')).toMatch(/^Everything is as it should be/m)
 
+      // A killed broker leaves its registration behind, and Apache's broker exits if it finds one.
+      await on(
+        'mkdir /etc/systemd/system/ottla-kafka.service.d; cat >/etc/systemd/system/ottla-kafka.service.d/kill.conf; systemctl daemon-reload',
+        '[Service]\nKillSignal=SIGKILL\n',
+      )
       await succeeds('', 'restore')
       expect(await on('pgrep -xc java; ls /etc/ottla')).toBe('2\n')
       expect(await read()).toBe('from Apache\n')
