@@ -224,6 +224,6 @@ export abstract class LogState {
     this.context.directoryFailed(this.logDir, failure)
     return failure
   }
-  /** Refuses everything from now on, because the log directory has failed. */
+  /** Marks the log as offline after its directory has failed. An offline log refuses all requests. */
   abstract goOffline(failure: Error): void
 }

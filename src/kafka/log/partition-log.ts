@@ -61,8 +61,8 @@ export class PartitionLog extends AppendableLog {
     return count
   }
   /**
-   * Renames the files of deleted segments. The returned function removes them later; call it when the log no longer contains the
-   * segments.
+   * Renames the files of deleted segments. The returned function removes the files. Call it after the segments are taken out of the
+   * log.
    */
   async #removeSegments(gone: readonly Segment[], { snapshots = false } = {}): Promise<() => void> {
     try {

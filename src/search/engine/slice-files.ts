@@ -5,7 +5,7 @@ import type { IndexStorage, LogEnd } from './storage.ts'
 /** The writes of an index up to one moment. */
 interface Cut {
   write(): Promise<void>
-  /** From now on, these writes are not taken back. */
+  /** Makes these writes final: a later failure does not undo them. */
   commit(): void
 }
 type Task = () => Promise<void>
